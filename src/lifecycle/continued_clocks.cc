@@ -9,7 +9,6 @@
 #include "base/hash.h"
 #include "engine/time/time_paths.h"
 #include "operators/verb.h"
-#include "operators/window/timed_spec.h"
 
 namespace rs {
 namespace {
@@ -30,7 +29,7 @@ std::set<uint32_t> time_senders(const Graph& graph, uint32_t group) {
   std::set<uint32_t> senders;
   for (uint32_t sender = 0; sender < group; ++sender) {
     const TaskSpec& task = graph.tasks[starts[sender].value];
-    const bool is_timed = task.fold && (task.right_from > 0 || options_of<TimedSpec>(*task.fold) != nullptr);
+    const bool is_timed = task.fold && (task.right_from > 0 || facts_of(task.fold).timing != nullptr);
     for (const OutputSpec& output : task.outputs)
       if (graph.channels[output.channels.at(0).value].to == starts[group] && (output.clock || is_timed))
         senders.insert(sender);

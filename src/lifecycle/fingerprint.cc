@@ -9,14 +9,9 @@
 #include "base/hash.h"
 #include "engine/source/input_slots.h"
 #include "lifecycle/result_history.h"
-#include "operators/ends/gate/gate.h"
+#include "operators/aggregate/stats/specs.h"
 #include "operators/ends/rows/rows.h"
-#include "operators/join/lookup/reloading_lookup.h"
 #include "operators/planning/error_names.h"
-#include "operators/planning/run_rows.h"
-#include "operators/weighted/specs.h"
-#include "operators/weighted/temporal_filter.h"
-#include "operators/window/timed_spec.h"
 
 namespace rs {
 namespace {
@@ -42,19 +37,6 @@ class SymbolicRun {
 
   uint64_t rows() const { return rows_; }
   uint64_t value(rows::Slot slot) const { return values_.at(slot); }
-
-  // Replaces the number of each slot with a part of its value.
-  void replace(rows::Slot& slot) const { slot = static_cast<rows::Slot>(value(slot)); }
-  void replace(std::optional<rows::Slot>& slot) const {
-    if (slot) replace(*slot);
-  }
-  void replace(std::vector<rows::Slot>& slots) const {
-    for (rows::Slot& slot : slots) replace(slot);
-  }
-  template <class... Slots>
-  void replace_all(Slots&... slots) const {
-    (replace(slots), ...);
-  }
 
  private:
   uint64_t evaluate(rows::Expression& expression) const {
@@ -120,98 +102,24 @@ class SymbolicRun {
   std::vector<uint64_t> values_;
 };
 
-// These leave only the options of a verb that do not depend on its program.
-void abstract(StatsSpec& spec, const SymbolicRun& run) {
-  spec.program = {};
-  run.replace(spec.keys);
-  for (Aggregation& each : spec.aggregations) run.replace_all(each.argument, each.order, each.place);
-}
-void abstract(TopSpec& spec, const SymbolicRun& run) {
-  spec.program = {};
-  run.replace_all(spec.keys, spec.tie_breaker, spec.row);
-  for (RankColumn& rank : spec.ranks) run.replace(rank.slot);
-}
-void abstract(DedupSpec& spec, const SymbolicRun& run) {
-  spec.program = {};
-  run.replace_all(spec.keys, spec.row);
-}
-void abstract(TimedSpec& spec, const SymbolicRun& run) {
-  std::visit([&run](auto& inner) { abstract(inner, run); }, spec.inner);
-  run.replace_all(spec.time, spec.order);
-  if (spec.timing.kind == Timing::Kind::kExpiry) spec.timing.span_micros = 1;  // A new span applies to later rows.
-}
-void abstract(JoinInputSpec& spec, const SymbolicRun& run) {
-  spec.program = {};
-  run.replace_all(spec.keys, spec.carried, spec.time);
-}
-void abstract(over::OverSpec& spec, const SymbolicRun& run) {
-  spec.program = {};
-  run.replace_all(spec.keys, spec.inputs, spec.row);
-  for (over::OrderColumn& column : spec.order) run.replace(column.slot);
-  if (spec.time) run.replace_all(spec.time->time, spec.time->partition, spec.time->sequence, spec.time->unconfirmed);
-}
-void abstract(ReloadingLookupSpec& spec, const SymbolicRun& run) {
-  spec.program = {};
-  spec.first.rows.clear();  // The task replaces them whenever the table changes.
-  run.replace_all(spec.keys, spec.row);
-}
-void abstract(weighted::KeyedRows& spec, const SymbolicRun& run) {
-  spec.program = {};
-  run.replace_all(spec.keys, spec.row, spec.weight);
-}
-
-template <class Spec>
-void abstract(Spec& spec, const SymbolicRun& run) {
-  if constexpr (requires { spec.stats; }) abstract(spec.stats, run);
-  if constexpr (requires { spec.top; }) abstract(spec.top, run);
-  if constexpr (requires { spec.over; }) abstract(spec.over, run);
-  if constexpr (requires { spec.input; }) abstract(spec.input, run);
-  if constexpr (requires { spec.weight; }) run.replace(spec.weight);
-  if constexpr (requires { spec.window_end; }) run.replace(spec.window_end);
-  if constexpr (requires { spec.ends; }) run.replace_all(spec.ends, spec.deleted_at);
-  // Another time to live applies to the rows that come later.
-  if constexpr (requires { spec.expiry_micros; }) spec.expiry_micros = std::min<int64_t>(spec.expiry_micros, 1);
-  if constexpr (requires { spec.limits; })
-    for (auto& limit : spec.limits) run.replace(limit.slot);
-}
-
-// For a verb that is not listed, the options include the program as it is.
-template <class... Specs>
-std::string abstract_options(const OperatorSpecPtr& verb, const SymbolicRun& run) {
-  std::string bytes;
-  const auto try_spec = [&]<class Spec>(const Spec* found) {
-    if (found == nullptr) return;
-    Spec spec = *found;
-    abstract(spec, run);
-    bytes = std::string(Spec::kForm.name) + write_fields(spec);
-  };
-  (try_spec(options_of<Specs>(*verb)), ...);
-  return bytes.empty() ? work_of(verb) : bytes;
-}
-
-SymbolicLines lines_after(const OperatorSpecPtr& verb, const SymbolicLines& input) {
-  const RowInput row_input = verb->row_input();
-  if (const auto* const join = dynamic_cast<const JoinVerb*>(verb.get());
-      join != nullptr && join->spec.version() >= 6) {
-    JoinSpec spec = join->spec;  // How long it waits and keeps its rows does not change their form.
-    spec.table_delay_micros = spec.table_idle_micros = 0;
-    spec.expiry_micros = std::min<int64_t>(spec.expiry_micros, 1);
-    const uint64_t hash = hash64(write_fields(spec), spec.has_weights ? 1 : 0);
-    return {hash, hash};
-  }
+SymbolicLines lines_after(const OperatorSpecPtr& spec, const SymbolicLines& input) {
+  const auto* const verb = dynamic_cast<const Verb*>(spec.get());
+  std::string work = verb != nullptr ? verb->computation() : "";
+  if (work.empty()) work = reading_form(*spec);
+  if (work.empty()) work = work_of(spec);
+  const RowInput row_input = spec->row_input();
   if (row_input.program == nullptr) {
-    const std::string form = reading_form(*verb);
-    const uint64_t hash = hash64(form.empty() ? work_of(verb) : form, mixed(input.line, input.rows));
+    const uint64_t hash = hash64(work, mixed(input.line, input.rows));
     return {hash, hash};
   }
   const SymbolicRun run(*row_input.program, input);
-  if (const RunRows* const rows = options_of<RunRows>(*verb))
-    return {run.value(rows->line), rows->key ? mixed(run.rows(), run.value(*rows->key)) : run.rows()};
-  using namespace weighted;  // NOLINT(google-build-using-namespace)
-  uint64_t hash = hash64(abstract_options<StatsSpec, TopSpec, DedupSpec, TimedSpec, JoinInputSpec, over::OverSpec,
-                                          WeightedStats, WeightedTop, WeightedOver, WeightedJoinInput, UpsertsToWeights,
-                                          WeightsToUpserts, KeptRows, TemporalFilter, ReloadingLookupSpec>(verb, run));
+  const VerbFacts facts = facts_of(spec);
+  if (facts.line) return {run.value(*facts.line), facts.key ? mixed(run.rows(), run.value(*facts.key)) : run.rows()};
+  uint64_t hash = hash64(work);
   for (const rows::Slot slot : row_input.results) hash = mixed(hash, run.value(slot));
+  // Even an aggregate that reads no column, such as count(), is rebuilt if its lines change.
+  if (facts.aggregates && std::ranges::count(facts.aggregates->aggregations, rows::kLineSlot, &Aggregation::order) > 0)
+    hash = mixed(hash, input.line);
   return {hash, run.rows()};
 }
 
@@ -221,8 +129,6 @@ uint64_t seeds_of(const OperatorSpecPtr& verb) {
   for (const std::string& seed : random_seeds(verb)) sum += hash64(seed);
   return sum;
 }
-
-const StatsSpec* stats_of(const TaskSpec& task) { return task.fold ? options_of<StatsSpec>(*task.fold) : nullptr; }
 
 }  // namespace
 
@@ -242,11 +148,11 @@ uint64_t Fingerprints::of_edge(const GroupEdge& edge, std::optional<size_t> aggr
   for (const OperatorSpecPtr& verb : edge.operators) lines = lines_after(verb, lines);
   OperatorSpecPtr combiner = edge.output->combine;
   if (aggregates) {
-    StatsSpec first = *options_of<StatsSpec>(*combiner);
+    StatsSpec first = *facts_of(combiner).aggregates;
     first.aggregations.resize(*aggregates);
     combiner = stats_verb(std::move(first));
   }
-  if (combiner && options_of<weighted::GateInput>(*combiner) == nullptr) lines = lines_after(combiner, lines);
+  if (combiner && !facts_of(combiner).gated_sink) lines = lines_after(combiner, lines);
   if (graph_.has_weights(edge)) {
     for (const OperatorSpecPtr& verb : edge.operators) lines.rows += seeds_of(verb);
     lines.rows += seeds_of(combiner);
@@ -261,9 +167,9 @@ uint64_t Fingerprints::of_edges(const GroupEdges& edges) const {
 }
 
 std::vector<uint64_t> Fingerprints::of_aggregates(uint32_t group) const {
-  const StatsSpec* const stats = stats_of(graph_.task(group));
-  if (stats == nullptr || !graph_.task(group).emit_changes) return {};
-  std::vector<uint64_t> prefixes(stats->aggregations.size() + 1);
+  const VerbFacts facts = facts_of(graph_.task(group).fold);
+  if (facts.aggregates == nullptr || facts.timing != nullptr || !graph_.task(group).emit_changes) return {};
+  std::vector<uint64_t> prefixes(facts.aggregates->aggregations.size() + 1);
   for (size_t count = 0; count < prefixes.size(); ++count)
     for (const GroupEdge* edge : graph_.edges_into(group)) prefixes[count] += of_edge(*edge, count);
   return prefixes;

@@ -209,7 +209,7 @@ class InputRepairPlanner {
       chain.insert(chain.end(), task->chain.begin(), task->chain.end());
       task = graph.tasks.begin() + graph.channels[output->channels[0].value].to.value;
     } while (task->kind == TaskKind::kTransparent);
-    if (!chain.empty() && options_of<ReadRows>(*chain[0]) != nullptr) chain.erase(chain.begin());  // It checks `sed`.
+    if (!chain.empty() && !reading_form(*chain[0]).empty()) chain.erase(chain.begin());  // It checks `sed`.
     if (chain.empty() || (!task->program && !task->sink)) return std::nullopt;
     return PlannedInputRepair{std::move(chain), *task};
   }

@@ -20,12 +20,8 @@
 #include "lifecycle/sink_change.h"
 #include "lifecycle/state_terms.h"
 #include "lifecycle/time_change.h"
-#include "operators/aggregate/aggregate.h"
-#include "operators/aggregate/stats/specs.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/ends/rows/rows.h"
-#include "operators/order/sort/sort_verb.h"
-#include "operators/over/spec.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/weighted/specs.h"
@@ -55,7 +51,7 @@ struct Stage {
   const StateTerms* traced = nullptr;  // The same, whoever has written the stage.
 
   bool is_program() const { return head != nullptr && head->program; }
-  bool sorts() const { return form == SortSpec::kForm.name || (is_program() && head->program->whole_input); }
+  bool sorts() const { return is_program() && head->program->whole_input; }
   bool has_clock() const {
     return head != nullptr &&
            std::ranges::any_of(head->outputs, [](const OutputSpec& output) { return output.clock.has_value(); });
@@ -102,11 +98,9 @@ Stages stages_of(const Graph& graph) {
 }
 
 bool holds_rows(const Stage& stage) {
-  if (stage.sorts() || stage.form == TopSpec::kForm.name || stage.form == over::OverSpec::kForm.name) return true;
-  if (stage.form == DedupSpec::kForm.name) return options_of<DedupSpec>(*stage.head->fold)->keep_last;
-  const std::optional<VerbType> type = stage.identity->type();  // In a window, these hold their rows until it closes.
-  return !stage.form.empty() && stage.form != AggregateSpec::kForm.name &&
-         (type == VerbType::kTop || type == VerbType::kDedup);
+  if (stage.form.empty()) return stage.sorts();
+  const std::optional<VerbType> type = stage.identity->type();
+  return facts_of(stage.head->fold).holds_rows.value_or(type == VerbType::kTop || type == VerbType::kDedup);
 }
 
 // True for a `dedup` that names no columns.
@@ -147,7 +141,7 @@ Stages stages_of(const ComparedJob& job) {
     stages[i].identity = &identity;
     stages[i].lineage = lineages[i];
     stages[i].key = identity.key == "line" ? "the whole line" + fields : "`" + identity.key + "`";
-    const bool on_rows = stages[i].sorts() || (!stages[i].form.empty() && stages[i].form != AggregateSpec::kForm.name);
+    const bool on_rows = stages[i].sorts() || (!stages[i].form.empty() && !facts_of(stages[i].head->fold).folds_lines);
     if (on_rows && identity.key == "line" && !keys_whole_rows(identity)) stages[i].key = "no key";
     if (holds_rows(stages[i])) stages[i].rows = form_of_rows(job.identity, i);
     if (stages[i].stateful) fields.clear();
@@ -424,8 +418,7 @@ std::set<std::string> pinned_zones(const Graph& graph) {
   for (const TaskSpec& task : graph.tasks) {
     for (const uint32_t chain : chain_numbers(task)) std::ranges::for_each(chain_of(task, chain), add);
     for (const OutputSpec& output : task.outputs) add(output.combine);
-    if (const auto* timed = task.fold ? options_of<TimedSpec>(*task.fold) : nullptr)
-      zones.insert(write_fields(rows::Zone(timed->timing.windows.zone)));
+    if (const Timing* timing = facts_of(task.fold).timing) zones.insert(write_fields(rows::Zone(timing->windows.zone)));
   }
   return zones;
 }

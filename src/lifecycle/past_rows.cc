@@ -37,9 +37,9 @@ PastRows::Way PastRows::way(const GroupEdge& edge) const {
     return stored == StoredResult::kLines ? Way::kLines : stored == StoredResult::kInput ? Way::kInput : Way::kComputed;
   }
   if (sender.kind == TaskKind::kTransparent && graph_.has_weights(edge)) return Way::kComputed;
-  const bool has_totals = has_state_[edge.from] && sender.fold && options_of<StatsSpec>(*sender.fold) != nullptr &&
-                          sender.emit_changes && receiver.fold &&
-                          options_of<weighted::UpsertsToWeights>(*receiver.fold) != nullptr;
+  const VerbFacts facts = facts_of(sender.fold);
+  const bool has_totals = has_state_[edge.from] && facts.aggregates != nullptr && facts.timing == nullptr &&
+                          sender.emit_changes && facts_of(receiver.fold).takes_upserts;
   return has_totals ? Way::kTotals : Way::kNone;
 }
 

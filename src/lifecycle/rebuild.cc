@@ -39,7 +39,7 @@ bool keeps_state(const GroupGraph& graph, uint32_t group) {
   const TaskSpec& task = graph.task(group);
   if (task.program) return task.program->whole_input || has_keyed_operator(graph.graph(), graph.tasks(group)[0]);
   return task.fold && group != graph.views() && weighted::gate_of(task) == nullptr &&
-         options_of<weighted::WeightsToUpserts>(*task.fold) == nullptr;
+         !facts_of(task.fold).emits_upserts;
 }
 
 GatedLines lines_of_sink(const GroupGraph& graph, uint32_t sink) {

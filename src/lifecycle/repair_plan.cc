@@ -11,10 +11,9 @@
 #include "engine/framed/operator_work.h"
 #include "engine/task/repair.h"
 #include "lifecycle/input_repair.h"
-#include "operators/aggregate/aggregate.h"
+#include "operators/aggregate/stats/specs.h"
 #include "operators/planning/error_names.h"
 #include "operators/stored_form.h"
-#include "operators/window/timed_spec.h"
 
 namespace rs {
 namespace {
@@ -78,12 +77,6 @@ bool is_same_work(const Repair& a, const Repair& b) {
   return std::ranges::equal(a.chains, b.chains, is_same) && is_same(a.combiners, b.combiners);
 }
 
-const StatsSpec* measures_of(const TaskSpec& task) {
-  if (!task.fold) return nullptr;
-  const auto* timed = options_of<TimedSpec>(*task.fold);
-  return timed != nullptr ? std::get_if<StatsSpec>(&timed->inner) : options_of<StatsSpec>(*task.fold);
-}
-
 std::vector<std::string> column_names(const SinkSpecPhysical& sink) {
   std::vector<std::string> names;
   const TableShape shape = decode_table_shape(sink.table_shape).value_or(TableShape());
@@ -137,7 +130,7 @@ class RepairPlanner {
     if (old.program && task.program) return old.stages[0] == task.stages[0] || old.program->argv == task.program->argv;
     if (!old.fold) return true;
     if (!request_.change.groups.at(new_.number(group))) return work_of(old.fold) == work_of(task.fold);
-    const StatsSpec *const before = measures_of(old), *const after = measures_of(task);
+    const StatsSpec *const before = facts_of(old.fold).aggregates, *const after = facts_of(task.fold).aggregates;
     if (before == nullptr || after == nullptr) return before == after;
     const auto measure = [](const Aggregation& each) { return std::pair(each.kind, each.fraction); };
     return std::ranges::equal(before->aggregations, after->aggregations, {}, measure, measure);
@@ -145,8 +138,8 @@ class RepairPlanner {
 
   // The results of an aggregate have the same columns whatever the stages before it are, and no single row passes it.
   bool is_aggregate(size_t group) const {
-    const TaskSpec& task = old_.task(group);
-    return measures_of(task) != nullptr || (task.fold && options_of<AggregateSpec>(*task.fold) != nullptr);
+    const VerbFacts facts = facts_of(old_.task(group).fold);
+    return facts.aggregates != nullptr || facts.folds_lines;
   }
 
   // Returns a group whose change makes the lines that enter the chain of `group` unfit for the new stages.

@@ -5,7 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "operators/ends/flatten/flatten.h"
+#include "operators/verb.h"
 #include "plan/group_graph.h"
 
 namespace rs {
@@ -65,7 +65,7 @@ std::optional<uint32_t> flattening_group(const Graph& graph, const ComparedSink&
   const TaskSpec& writer = graph.tasks[starts[sink.group].value];
   for (uint32_t group = 0; group < starts.size(); ++group) {
     const TaskSpec& task = graph.tasks[starts[group].value];
-    if (!task.fold || options_of<FlattenSpec>(*task.fold) == nullptr) continue;
+    if (!facts_of(task.fold).writes_header) continue;
     for (const OutputSpec& output : task.outputs)
       if (std::ranges::count(writer.in, output.channels[0]) > 0) return group;
   }

@@ -6,12 +6,9 @@
 #include "base/check.h"
 #include "engine/time/time_paths.h"
 #include "lifecycle/job_change.h"
-#include "operators/join/join.h"
 #include "operators/over/over.h"
-#include "operators/over/spec.h"
 #include "operators/planning/event_time.h"
 #include "operators/registry.h"
-#include "operators/window/timed_spec.h"
 
 namespace rs {
 namespace {
@@ -35,12 +32,6 @@ WatermarkOrigin origin_of(const Graph& graph, ChannelId channel) {
           uses_watermark && output->awaits_open_windows};
 }
 
-// The rules of a time zone may have been updated. Windows are numbered by wall time, so their state stays valid.
-bool has_same_shape(Timing before, const Timing& after) {
-  before.windows.zone = after.windows.zone;
-  return before == after;
-}
-
 bool has_clock_on(const Graph& graph, size_t input) {
   return std::ranges::any_of(graph.tasks[0].outputs,
                              [&](const OutputSpec& output) { return output.input == input && output.clock; });
@@ -60,7 +51,6 @@ std::vector<std::string> without_time_options(std::vector<std::string> argv) {
 }
 
 Status check_same_time(const ComparedTask& before, const ComparedTask& after, const std::string& text) {
-  const TaskSpec &old_task = before.task, &new_task = after.task;
   const auto origins = [](const ComparedTask& of) {
     std::set<std::pair<bool, WatermarkOrigin>>
         all;  // By the side of a join. A rescale reorders the channels of a union.
@@ -70,22 +60,10 @@ Status check_same_time(const ComparedTask& before, const ComparedTask& after, co
   };
   if (origins(before) != origins(after))
     return update_refused(text + " has state that depends on its watermark, so that cannot come from another place");
-  if (!old_task.fold || !new_task.fold) return Ok();
-  const TimedSpec *old_time = options_of<TimedSpec>(*old_task.fold), *new_time = options_of<TimedSpec>(*new_task.fold);
-  if (old_time != nullptr && new_time != nullptr &&
-      (!has_same_shape(old_time->timing, new_time->timing) ||
-       old_time->time.has_value() != new_time->time.has_value() || old_time->inner.index() != new_time->inner.index()))
-    return update_refused(text + " has state, so its windows cannot change");
-  if (old_time != nullptr && new_time != nullptr && old_time->emits_early != new_time->emits_early)
-    return update_refused(text + " cannot switch between closed windows and the early results of --emit changes");
-  const auto *old_over = options_of<over::OverSpec>(*old_task.fold),
-             *new_over = options_of<over::OverSpec>(*new_task.fold);
-  if (old_over != nullptr && new_over != nullptr && !has_same_state(*old_over, *new_over))
-    return update_refused(text + " has state, so the order and the arguments of its window functions cannot change");
-  if (old_task.right_from == 0) return Ok();
-  const auto form = [](const TaskSpec& task) { return join_facts(dynamic_cast<const Verb&>(*task.fold)).stored_form; };
-  if (new_task.right_from != 0 && form(old_task) == form(new_task)) return Ok();
-  return update_refused(text + " has stored only the columns that the job uses, so the job cannot use other ones");
+  const auto* const old = dynamic_cast<const Verb*>(before.task.fold.get());
+  const char* const why =
+      old != nullptr ? old->why_not_continued(dynamic_cast<const Verb&>(*after.task.fold)) : nullptr;
+  return why != nullptr ? update_refused(text + " " + why) : Ok();
 }
 
 Status check_source_clocks(const Graph& before, const Graph& after) {

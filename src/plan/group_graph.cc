@@ -106,7 +106,7 @@ GroupEdges GroupGraph::edges_of_sink(uint32_t sink) const {
   if (const std::optional<uint32_t> gate = gate_of(sink)) {
     const size_t place = place_in_gate(sink);
     return edges_for_which(edges_into(*gate), [place](const GroupEdge& edge) {
-      return options_of<weighted::GateInput>(*edge.output->combine)->place == place;
+      return facts_of(edge.output->combine).gated_sink == place;
     });
   }
   const uint32_t transaction = transaction_of(sink);
@@ -127,8 +127,7 @@ std::optional<uint32_t> GroupGraph::gate_of(uint32_t sink) const {
 
 std::optional<uint32_t> GroupGraph::converter_of(uint32_t sink) const {
   const GroupEdges edges = edges_of_sink(sink);
-  const OperatorSpec* const fold = edges.empty() ? nullptr : task(edges[0]->from).fold.get();
-  if (fold == nullptr || options_of<weighted::WeightsToUpserts>(*fold) == nullptr) return std::nullopt;
+  if (edges.empty() || !facts_of(task(edges[0]->from).fold).emits_upserts) return std::nullopt;
   return edges[0]->from;
 }
 

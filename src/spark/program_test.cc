@@ -31,6 +31,7 @@ TEST(SparkProgram, RefusesByName) {
   expect_refused("file:a > file:/dev/stdout", "descriptor");
   expect_refused("csv:- | count", "standard input");
   expect_refused("tail:a | sort", "`sort`");
+  expect_refused("select n = 1 | recurse n = n * 2, while(n < 8)", "the verb recurse");
   expect_refused("tail:a | ./mine", "`./mine`");
   expect_refused("by 1 | operator ./mine", "`operator ./mine`");
   expect_refused("where '1 ~ a\\B'", "\\B");

@@ -22,7 +22,6 @@
 #include "embedded/sole_path.h"
 #include "format/json/text.h"
 #include "format/table/cells.h"
-#include "operators/order/limit/limit.h"
 #include "operators/verb.h"
 #include "plan/bind/stage_output.h"
 #include "plan/plan.h"
@@ -46,11 +45,8 @@ bool ends_at_limit(const JobSpec& job) {
   const StatusOr<JobPlan> plan = plan_job(job, {}, {});
   if (!plan.ok()) return false;
   const Graph& graph = plan->segments.front();
-  for (uint32_t task = 0; task < graph.tasks.size(); ++task) {
-    const OperatorSpecPtr& verb = graph.tasks[task].fold;
-    const LimitSpec* const limit = verb ? options_of<LimitSpec>(*verb) : nullptr;
-    if (limit != nullptr && limit->end != LimitSpec::kNoEnd && is_on_every_path(graph, TaskId(task))) return true;
-  }
+  for (uint32_t task = 0; task < graph.tasks.size(); ++task)
+    if (facts_of(graph.tasks[task].fold).can_complete && is_on_every_path(graph, TaskId(task))) return true;
   return false;
 }
 

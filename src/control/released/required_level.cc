@@ -56,8 +56,9 @@ bool needs_capture_level(const SourceBinding& source) {
 bool needs_temporal_level(const TaskSpec& task) {
   if (!task.fold) return false;
   if (const auto* join = dynamic_cast<const JoinVerb*>(task.fold.get())) return join->spec.version() >= 6;
-  if (const auto* timed = options_of<TimedSpec>(*task.fold)) return timed->timing.windows.is_cumulative;
-  if (const auto* top = options_of<weighted::WeightedTop>(*task.fold)) return top->expiry_micros > 0;
+  const VerbFacts facts = facts_of(task.fold);
+  if (facts.timing != nullptr) return facts.timing->windows.is_cumulative;
+  if (facts.ranking != nullptr) return facts.expiry_micros > 0;
   const auto* converter = options_of<weighted::UpsertsToWeights>(*task.fold);
   return converter != nullptr && converter->emits_history;
 }

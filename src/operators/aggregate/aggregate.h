@@ -28,6 +28,7 @@ struct AggregateSpec {
   }
   // All rows of a table have one key, so there is one task, and the result is the number alone.
   bool is_total() const { return key.kind == FieldSpec::Kind::kColumns && key.columns.empty(); }
+  VerbFacts facts() const { return {.holds_rows = false, .folds_lines = true}; }
 };
 template <class Fields>
 void fields_of(AggregateSpec& spec, Fields& f) {

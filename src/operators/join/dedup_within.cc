@@ -16,6 +16,7 @@
 #include "operators/join/row_sender.h"
 #include "operators/join/specs.h"
 #include "operators/planning/event_time.h"
+#include "operators/spark_writer.h"
 #include "rows/value/times.h"
 
 namespace rs {
@@ -233,6 +234,10 @@ class DedupWithinVerb final : public VerbOf<DedupWithinSpec> {
     if (spec.keys.empty() || spec.within_micros < 0 || spec.within_micros > kMaxSpanMicros)
       return make_error(ErrorId::kStateDamaged, "a dedup of the stored plan is malformed");
     return rows::check_program(spec.program, used_slots(spec));
+  }
+  void to_spark(SparkWriter& spark) const override {
+    spark.refuse("each row's fate depends on that of the rows before it",
+                 "for the first row of each period, write: window 1h on TIME | dedup KEY");
   }
   ResultTiming timing() const override {
     return {options().place ? ResultTiming::Kind::kEventTime : ResultTiming::Kind::kAtOnce};

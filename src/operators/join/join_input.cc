@@ -198,13 +198,6 @@ class JoinInputVerb final : public VerbOf<JoinInputSpec> {
       return make_error(ErrorId::kStateDamaged, "a join of the stored plan is malformed");
     return rows::check_program(spec.program, row_input().results);
   }
-  RowInput row_input() const override {
-    const auto& spec = options();
-    std::vector<rows::Slot> slots = spec.keys;
-    slots.insert(slots.end(), spec.carried.begin(), spec.carried.end());
-    if (spec.time) slots.push_back(*spec.time);
-    return {&spec.program, std::move(slots)};
-  }
   std::unique_ptr<Combiner> make_combiner() const override { return std::make_unique<JoinSender>(options()); }
 };
 }  // namespace

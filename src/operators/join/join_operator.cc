@@ -432,6 +432,25 @@ Status JoinVerb::check() const {
   return make_error(ErrorId::kStateDamaged, "a join of the stored plan is malformed");
 }
 
+VerbFacts JoinVerb::facts() const {
+  const char* const of_lookups = spec.as_of == AsOf::kNow ? kLooksUpPresentRows : nullptr;
+  return {.expiry_micros = spec.expiry_micros,
+          .unrepeatable = spec.is_timed() && spec.follows_epoch_time ? kInProcessingTime : of_lookups};
+}
+
+std::string JoinVerb::computation() const {
+  if (spec.version() < 6) return "";
+  JoinSpec fixed = spec;  // How long it waits and keeps its rows does not change their form.
+  fixed.table_delay_micros = fixed.table_idle_micros = 0;
+  fixed.expiry_micros = std::min<int64_t>(spec.expiry_micros, 1);
+  return std::string(form().name) + write_fields(std::move(fixed));
+}
+
+const char* JoinVerb::why_not_continued(const Verb& next) const {
+  if (spec.stored_form == dynamic_cast<const JoinVerb&>(next).spec.stored_form) return nullptr;
+  return "has stored only the columns that the job uses, so the job cannot use other ones";
+}
+
 ResultTiming JoinVerb::timing() const {
   if (spec.has_weights) return {};
   if (has_versions(spec.as_of)) return {ResultTiming::Kind::kEventTime};

@@ -79,6 +79,7 @@ struct JoinInputSpec {
   std::optional<rows::Expression> later_condition = {};
 
   uint8_t version() const { return packs_words ? 4 : passes_null_times || shift_micros != 0 ? 3 : 1; }
+  void list_slots(SlotList& f) const { f(program, keys, carried, time); }
 };
 
 // The slots that put a row in the order of time.
@@ -113,6 +114,9 @@ class JoinVerb final : public Verb {
   }
   void write_options(StructWriter& out) const override;
   Status check() const override;
+  VerbFacts facts() const override;
+  std::string computation() const override;
+  const char* why_not_continued(const Verb& next) const override;
   ResultTiming timing() const override;
   std::unique_ptr<AggregateState> make_state() const override;
   std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override;

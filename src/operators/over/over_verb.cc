@@ -66,11 +66,18 @@ class OverVerb final : public VerbOf<OverSpec> {
     traits.one_task_by_default = !traits.needs_end || options().keys.empty();
     return traits;
   }
-  RowInput row_input() const override { return {&options().program, used_slots(options())}; }
   Status check() const override {
     if (!is_valid(options()))
       return make_error(ErrorId::kStateDamaged, "a window function of the stored plan is malformed");
     return rows::check_program(options().program, used_slots(options()));
+  }
+  std::string describe_state() const override { return over::describe_state(options()); }
+  const char* why_not_continued(const Verb& next) const override {
+    const OverSpec &before = options(), &after = *options_of<OverSpec>(next);
+    const bool is_same = before.mode == after.mode && before.calls == after.calls && before.range == after.range &&
+                         before.inputs.size() == after.inputs.size() && before.trailing_cells == after.trailing_cells &&
+                         before.ties_follow_input == after.ties_follow_input;
+    return is_same ? nullptr : "has state, so the order and the arguments of its window functions cannot change";
   }
 
   ResultTiming timing() const override {

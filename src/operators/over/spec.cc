@@ -31,28 +31,11 @@ bool keeps_all_values(const WindowCall& call) {
 }
 }  // namespace
 
-std::vector<rows::Slot> used_slots(const OverSpec& spec) {
-  std::vector<rows::Slot> slots = spec.keys;
-  slots.insert(slots.end(), spec.inputs.begin(), spec.inputs.end());
-  for (const OrderColumn& column : spec.order) slots.push_back(column.slot);
-  slots.push_back(spec.row);
-  if (!spec.time) return slots;
-  const TimeSlots& time = *spec.time;
-  slots.insert(slots.end(), {time.time, time.partition, time.sequence, time.unconfirmed.value_or(time.time)});
-  return slots;
-}
-
 bool is_valid(const OverSpec& spec) {
   const bool fits_mode =
       spec.mode == OverSpec::Mode::kEachEpoch || spec.time.has_value() == (spec.mode == OverSpec::Mode::kEventTime);
   return !spec.calls.empty() && fits_mode && (!spec.held_time || *spec.held_time < spec.inputs.size()) &&
          std::ranges::all_of(spec.calls, [&](const WindowCall& call) { return is_valid_call(call, spec); });
-}
-
-bool has_same_state(const OverSpec& before, const OverSpec& after) {
-  return before.mode == after.mode && before.calls == after.calls && before.range == after.range &&
-         before.inputs.size() == after.inputs.size() && before.trailing_cells == after.trailing_cells &&
-         before.ties_follow_input == after.ties_follow_input;
 }
 
 std::optional<int64_t> wait_micros(const OverSpec& spec) {

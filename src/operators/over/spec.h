@@ -73,12 +73,14 @@ struct WindowCall {
 struct OrderColumn {
   rows::Slot slot = 0;
   bool descending = false, nulls_first = false;
+  void list_slots(SlotList& f) const { f(slot); }
 };
 
 struct TimeSlots {
   rows::Slot time = 0, partition = 0, sequence = 0;
   // The value from which the time was read, unless the user has said that it is a time. It must not be a small number.
   std::optional<rows::Slot> unconfirmed = {};
+  void list_slots(SlotList& f) const { f(time, partition, sequence, unconfirmed); }
 };
 
 struct OverSpec {
@@ -105,11 +107,11 @@ struct OverSpec {
   Input held_time = {};  // The event time, if rows wait for further rows and the watermark must wait for them (T7).
 
   bool sorts() const { return mode <= Mode::kEachEpoch; }
+  void list_slots(SlotList& f) const { f(program, keys, inputs, order, row, time); }
+  VerbFacts facts() const { return {.holds_rows = true}; }
 };
 
-std::vector<rows::Slot> used_slots(const OverSpec& spec);
 bool is_valid(const OverSpec& spec);
-bool has_same_state(const OverSpec& before, const OverSpec& after);  // One can continue with the state of the other.
 
 // The most that the watermark must be ahead of a row's time for its results, or nothing if they wait for further rows.
 std::optional<int64_t> wait_micros(const OverSpec& spec);

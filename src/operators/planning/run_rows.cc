@@ -93,13 +93,6 @@ class RunRowsVerb final : public VerbOf<RunRows> {
     return {.keys = selects ? KeyEffect::kKeeps : KeyEffect::kDrops, .keeps_lines = selects};
   }
   std::unique_ptr<Operator> make() const override { return std::make_unique<RunRowsOperator>(options()); }
-  RowInput row_input() const override {
-    return {&options().program, {options().line, options().key.value_or(options().line)}};
-  }
-  Status check() const override {
-    const RunRows& run = options();
-    return rows::check_program(run.program, std::vector{run.line, run.key.value_or(rows::kLineSlot)});
-  }
 };
 
 struct KeysIntoLines {

@@ -16,6 +16,8 @@ struct RunRows {
   rows::Slot line = rows::kLineSlot;
   // Without a key, a program that only selects input lines leaves them the keys that they came with.
   std::optional<rows::Slot> key = {};
+  void list_slots(SlotList& f) const { f(program, line, key); }
+  VerbFacts facts() const { return {.line = line, .key = key}; }
 };
 template <class Fields>
 void fields_of(RunRows& run, Fields& f) {

@@ -25,6 +25,8 @@ struct WeightedStats {
   StatsSpec stats;
   WeightSlot weight;
   bool marks_empty_groups = false;  // See RowBuilder::Changes.
+  void list_slots(SlotList& f) const { f(stats, weight); }
+  VerbFacts facts() const { return {.emits_net_changes = true}; }
 };
 
 // It also serves `dedup` and `limit`, which have no ranks.
@@ -35,6 +37,11 @@ struct WeightedTop {
   WeightSlot weight;
   uint64_t skipped = 0;       // So many of the first `top.limit` rows are not emitted.
   int64_t expiry_micros = 0;  // If it is positive, the rows of a key are deleted after so long without a new one.
+  void list_slots(SlotList& f) const { f(top, weight); }
+  // A row that expires may come again in the same epoch.
+  VerbFacts facts() const {
+    return {.expiry_micros = expiry_micros, .emits_net_changes = expiry_micros <= 0, .ranking = &top};
+  }
 };
 
 struct WeightedOver {
@@ -42,6 +49,7 @@ struct WeightedOver {
   static constexpr OperatorTraits kTraits = kWeightedTraits;
   over::OverSpec over;
   WeightSlot weight;
+  void list_slots(SlotList& f) const { f(over, weight); }
 };
 
 struct WeightedJoinInput {
@@ -54,6 +62,7 @@ struct WeightedJoinInput {
   std::optional<rows::Slot> ends = {};  // A version in which this is true matches nothing.
   bool deletes = false;                 // Such a version also deletes those with later times, and needs no time itself.
   std::optional<rows::Slot> deleted_at = {};  // Unless it is null, it replaces the time of such a version.
+  void list_slots(SlotList& f) const { f(input, weight, ends, deleted_at); }
 };
 
 // The lines of a source that are JSON messages instead of rows (docs/internals/formats/changes.md).
@@ -72,6 +81,7 @@ struct KeyedRows {
   rows::Slot row = 0;  // The line to emit, as kText.
   WeightSlot weight = {};
   std::optional<MessageFormat> messages = {};  // If it is set, the members above are not used.
+  void list_slots(SlotList& f) const { f(program, keys, row, weight); }
 };
 
 // Keeps the current row of each key, and emits the difference that each epoch makes.
@@ -93,6 +103,8 @@ struct UpsertsToWeights {
   // With `emits_history` and messages: a further value precedes the weight. It is the time of a deletion, or null.
   bool emits_deletion_times = false;
   std::string key_types = {};  // The schema of the key's columns (typed_key.h). Without it, their text is the key.
+  void list_slots(SlotList& f) const { f(input, window_end); }
+  VerbFacts facts() const { return {.expiry_micros = expiry_micros, .takes_upserts = true, .emits_net_changes = true}; }
 };
 
 // For each key that an epoch has changed, it emits the new row, or else the old one with a negative weight (R8).
@@ -100,6 +112,8 @@ struct WeightsToUpserts {
   static constexpr StoredForm kForm = {.name = "weights-to-upserts"};
   static constexpr OperatorTraits kTraits = kWeightedTraits;
   KeyedRows input;
+  void list_slots(SlotList& f) const { f(input); }
+  VerbFacts facts() const { return {.emits_upserts = true}; }
 };
 
 // Emits the rows whose weights remain at the end of the input. Messages are emitted in order when they are released.
@@ -107,6 +121,7 @@ struct FinalRows {
   static constexpr StoredForm kForm = {.name = "final-rows"};
   static constexpr OperatorTraits kTraits = kWeightedTraits;
   KeyedRows input;
+  void list_slots(SlotList& f) const { f(input); }
 };
 
 // Passes the rows of a source with changes=weights on, and keeps them, so that a later view can be filled (V5).
@@ -114,17 +129,8 @@ struct KeptRows {
   static constexpr StoredForm kForm = {.name = "kept-rows"};
   static constexpr OperatorTraits kTraits = kWeightedTraits;
   KeyedRows input;
+  void list_slots(SlotList& f) const { f(input); }
 };
-
-// The slots that a verb reads, to which its program can be pruned.
-std::vector<rows::Slot> used_slots(const WeightedStats& spec);
-std::vector<rows::Slot> used_slots(const WeightedTop& spec);
-std::vector<rows::Slot> used_slots(const WeightedOver& spec);
-std::vector<rows::Slot> used_slots(const WeightedJoinInput& spec);
-std::vector<rows::Slot> used_slots(const UpsertsToWeights& spec);
-std::vector<rows::Slot> used_slots(const WeightsToUpserts& spec);
-std::vector<rows::Slot> used_slots(const FinalRows& spec);
-std::vector<rows::Slot> used_slots(const KeptRows& spec);
 
 template <class Spec>
 VerbPtr weighted_verb(Spec spec);

@@ -13,6 +13,7 @@ struct TimeLimit {
   rows::Slot slot = 0;  // A duration since 1970.
   bool is_end = false;
   bool is_after = false;  // The limit is one microsecond after that value.
+  void list_slots(SlotList& f) const { f(slot); }
 };
 
 struct TemporalFilter {
@@ -20,6 +21,7 @@ struct TemporalFilter {
   static constexpr OperatorTraits kTraits = kWeightedTraits;
   KeyedRows input;
   std::vector<TimeLimit> limits = {};
+  void list_slots(SlotList& f) const { f(input, limits); }
 };
 
 template <class Fields>
@@ -30,7 +32,6 @@ template <class Fields>
 void fields_of(TemporalFilter& spec, Fields& f) {
   f(spec.input, spec.limits);
 }
-std::vector<rows::Slot> used_slots(const TemporalFilter& spec);
 
 // Returns false for a text that is not a valid expression.
 bool calls_now(const VerbCall& where);

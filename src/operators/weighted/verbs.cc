@@ -17,15 +17,6 @@ const TopSpec& inner_of(const WeightedTop& spec) { return spec.top; }
 const over::OverSpec& inner_of(const WeightedOver& spec) { return spec.over; }
 const auto& inner_of(const auto& spec) { return spec.input; }
 
-std::vector<rows::Slot> with_slot(std::vector<rows::Slot> slots, std::optional<rows::Slot> slot) {
-  if (slot) slots.push_back(*slot);
-  return slots;
-}
-
-std::vector<rows::Slot> slots_of_input(const KeyedRows& input) {
-  return with_slot(with_slot(input.keys, input.row), input.weight);
-}
-
 bool is_valid_spec(const WeightedStats& spec) {
   const auto can_delete = [](const Aggregation& each) {
     return each.is_valid() && aggregate_of(each.kind).method.for_weights != nullptr;
@@ -54,8 +45,13 @@ class WeightedVerb final : public VerbOf<Spec>, public TakesWeights {
     traits.has_timers |= std::is_same_v<Spec, TemporalFilter>;
     return traits;
   }
-  RowInput row_input() const override {
-    return messages() != nullptr ? RowInput() : RowInput{&inner_of(options()).program, used_slots(options())};
+  RowInput row_input() const override { return messages() != nullptr ? RowInput() : VerbOf<Spec>::row_input(); }
+  std::string computation() const override {
+    if (messages() != nullptr || std::is_same_v<Spec, FinalRows>) return "";
+    Spec spec = options();
+    // Another time to live applies to the rows that come later.
+    if constexpr (requires { spec.expiry_micros; }) spec.expiry_micros = std::min<int64_t>(spec.expiry_micros, 1);
+    return this->without_slots(std::move(spec));
   }
   Status check() const override {
     if (!is_valid_spec(options())) return make_error(ErrorId::kStateDamaged, "a verb of the stored plan is malformed");
@@ -83,31 +79,6 @@ class WeightedVerb final : public VerbOf<Spec>, public TakesWeights {
   }
 };
 }  // namespace
-
-std::vector<rows::Slot> used_slots(const WeightedStats& spec) { return with_slot(used_slots(spec.stats), spec.weight); }
-std::vector<rows::Slot> used_slots(const WeightedTop& spec) { return with_slot(used_slots(spec.top), spec.weight); }
-std::vector<rows::Slot> used_slots(const WeightedOver& spec) { return with_slot(used_slots(spec.over), spec.weight); }
-std::vector<rows::Slot> used_slots(const WeightsToUpserts& spec) { return slots_of_input(spec.input); }
-std::vector<rows::Slot> used_slots(const KeptRows& spec) { return slots_of_input(spec.input); }
-std::vector<rows::Slot> used_slots(const FinalRows& spec) { return slots_of_input(spec.input); }
-
-std::vector<rows::Slot> used_slots(const UpsertsToWeights& spec) {
-  return with_slot(slots_of_input(spec.input), spec.window_end);
-}
-
-std::vector<rows::Slot> used_slots(const TemporalFilter& spec) {
-  std::vector<rows::Slot> slots = slots_of_input(spec.input);
-  for (const TimeLimit& limit : spec.limits) slots.push_back(limit.slot);
-  return slots;
-}
-
-std::vector<rows::Slot> used_slots(const WeightedJoinInput& spec) {
-  std::vector<rows::Slot> slots = spec.input.keys;
-  slots.insert(slots.end(), spec.input.carried.begin(), spec.input.carried.end());
-  for (const std::optional<rows::Slot> slot : {spec.input.time, spec.weight, spec.ends, spec.deleted_at})
-    if (slot) slots.push_back(*slot);
-  return slots;
-}
 
 template <class Spec>
 VerbPtr weighted_verb(Spec spec) {

@@ -46,9 +46,10 @@ struct TimedSpec {
 
   const rows::Program& program() const;
   const std::vector<rows::Slot>& keys() const;
+  void list_slots(SlotList& f) const;
+  VerbFacts facts() const;
 };
 
-std::vector<rows::Slot> used_slots(const TimedSpec& spec);
 // Returns the reason why the verb can emit only closed windows, or null if `emits_early` may be set.
 const char* why_not_early(const TimedSpec& spec);
 VerbPtr timed_verb(TimedSpec spec);

@@ -79,13 +79,34 @@ class TimedVerb final : public VerbOf<TimedSpec> {
     return fixed;
   }
 
-  RowInput row_input() const override { return {&options().program(), used_slots(options())}; }
   Status check() const override {
     const TimedSpec& spec = options();
     if (!has_valid_timing(spec) || spec.order.size() > 3 || (spec.emits_early && why_not_early(spec) != nullptr) ||
         !std::visit([](const auto& inner) { return is_valid_inner(inner); }, spec.inner))
       return make_error(ErrorId::kStateDamaged, "the plan of `window` or `expire` is invalid");
     return rows::check_program(spec.program(), used_slots(spec));
+  }
+
+  std::string computation() const override {
+    TimedSpec spec = options();
+    if (expires()) spec.timing.span_micros = 1;  // A new span applies to later rows.
+    return without_slots(std::move(spec));
+  }
+  const char* why_not_continued(const Verb& next) const override {
+    const TimedSpec &before = options(), &after = *options_of<TimedSpec>(next);
+    Timing timing = before.timing;
+    // The rules of a time zone may have been updated. Windows are numbered by wall time, so their state stays valid.
+    timing.windows.zone = after.timing.windows.zone;
+    if (timing != after.timing || !before.time != !after.time || before.inner.index() != after.inner.index())
+      return "has state, so its windows cannot change";
+    if (before.emits_early == after.emits_early) return nullptr;
+    return "cannot switch between closed windows and the early results of --emit changes";
+  }
+  StatusOr<VerbPtr> with_early_results() const override {
+    if (const char* const why = why_not_early(options())) return absl::UnimplementedError(why);
+    TimedSpec early = options();
+    early.emits_early = true;
+    return timed_verb(std::move(early));
   }
 
   std::unique_ptr<Combiner> make_combiner() const override {
@@ -116,11 +137,19 @@ const std::vector<rows::Slot>& TimedSpec::keys() const {
   return std::visit([](const auto& spec) -> const std::vector<rows::Slot>& { return spec.keys; }, inner);
 }
 
-std::vector<rows::Slot> used_slots(const TimedSpec& spec) {
-  std::vector<rows::Slot> slots = std::visit([](const auto& inner) { return used_slots(inner); }, spec.inner);
-  if (spec.time) slots.push_back(*spec.time);
-  slots.insert(slots.end(), spec.order.begin(), spec.order.end());
-  return slots;
+void TimedSpec::list_slots(SlotList& f) const {
+  std::visit(f, inner);
+  f(time, order);
+}
+
+VerbFacts TimedSpec::facts() const {
+  const bool expires = timing.kind == Timing::Kind::kExpiry;
+  return {.expiry_micros = expires ? timing.span_micros : 0,
+          .unrepeatable = time || expires ? nullptr : kInProcessingTime,
+          .emits_early = emits_early,
+          .aggregates = std::get_if<StatsSpec>(&inner),
+          .ranking = std::get_if<TopSpec>(&inner),
+          .timing = &timing};
 }
 
 const char* why_not_early(const TimedSpec& spec) {

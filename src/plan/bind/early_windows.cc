@@ -34,25 +34,21 @@ void emit_early_windows(LogicalPlan* plan, LogicalNode* node) {
         absl::StrCat("despite --emit changes, `", node->stage.text, "` emits only closed windows, because ", why));
   };
   if (node->stage.is_join() && plan->input_of(*node).windowed) return note("a join has no early results");
-  const TimedSpec* const spec = node->verb ? options_of<TimedSpec>(*node->verb) : nullptr;
-  if (spec == nullptr || !spec->timing.adds_bounds() || spec->emits_early) return;
+  const VerbFacts facts = facts_of(node->verb);
+  if (facts.timing == nullptr || !facts.timing->adds_bounds() || facts.emits_early) return;
   const auto writes_changes = [](const LogicalNode& later, size_t, bool*) {
     return later.is_sink() ? std::optional(later.sink.takes_changes()) : std::nullopt;
   };
   if (plan->on_any_path(*node, writes_changes)) return note("a sink with changes= needs their final results");
-  if (const char* const why = why_not_early(*spec)) return note(why);
+  const StatusOr<VerbPtr> early = node->verb->with_early_results();
+  if (!early.ok()) return note(std::string(early.status().message()));
   if (const StageSpec* const later = later_stage_for_final_results(*plan, *node))
     return note("`" + later->text + "` needs their final results");
-  TimedSpec early = *spec;
-  early.emits_early = true;
-  node->verb = timed_verb(std::move(early));
+  node->verb = *early;
   node->output.updated_at = node->stage.text;
 }
 
 bool has_early_windows(const Graph& graph) {
-  return std::ranges::any_of(graph.tasks, [](const TaskSpec& task) {
-    const TimedSpec* const spec = task.fold ? options_of<TimedSpec>(*task.fold) : nullptr;
-    return spec != nullptr && spec->emits_early;
-  });
+  return std::ranges::any_of(graph.tasks, [](const TaskSpec& task) { return facts_of(task.fold).emits_early; });
 }
 }  // namespace rs

@@ -190,12 +190,16 @@ class SettlingWatch final : public TableWatch {
   int unsettled_ = 0;
   std::string warned_of_;
 };
+
+const ReloadingLookupSpec* reloading_lookup_of(const TaskSpec& task) {
+  return task.fold ? options_of<ReloadingLookupSpec>(*task.fold) : nullptr;
+}
 }  // namespace
 
 void watch_lookup_tables(const TableWatchDeps& deps, Graph* graph) {
   for (uint32_t task = 0; task < graph->tasks.size(); ++task) {
     OperatorSpecPtr& fold = graph->tasks[task].fold;
-    const ReloadingLookupSpec* const spec = fold ? options_of<ReloadingLookupSpec>(*fold) : nullptr;
+    const ReloadingLookupSpec* const spec = reloading_lookup_of(graph->tasks[task]);
     if (spec == nullptr) continue;
     const LookupWords words = parse_lookup_words(spec->words).value();
     const bool is_stored = !stored_table_name(words).empty();
@@ -212,7 +216,7 @@ void watch_lookup_tables(const TableWatchDeps& deps, Graph* graph) {
 
 bool watches_stored_table(const Graph& graph, const std::string& name) {
   return !name.empty() && std::ranges::any_of(graph.tasks, [&](const TaskSpec& task) {
-    const ReloadingLookupSpec* const spec = task.fold ? options_of<ReloadingLookupSpec>(*task.fold) : nullptr;
+    const ReloadingLookupSpec* const spec = reloading_lookup_of(task);
     return spec != nullptr && stored_table_name(parse_lookup_words(spec->words).value()) == name;
   });
 }

@@ -127,27 +127,22 @@ weighted::GatedSink gated_sink(const PlannedSink& planned, size_t place, size_t 
 }
 
 uint32_t place_of(const GroupEdge& edge) {
-  const OperatorSpecPtr& combiner = edge.output->combine;
-  if (const auto* const input = combiner ? options_of<weighted::GateInput>(*combiner) : nullptr) return input->place;
+  if (const std::optional<uint32_t> place = facts_of(edge.output->combine).gated_sink) return *place;
   return edge.prefix.empty() ? 0 : static_cast<uint32_t>(std::stoul(edge.prefix));
 }
 
 }  // namespace
 
 bool can_repeat_rows(const TaskSpec& task, const std::vector<OperatorSpecPtr>& operators) {
-  if (!task.fold) return true;
-  const auto* top = options_of<weighted::WeightedTop>(*task.fold);
-  // A row that expires may come again in the same epoch.
-  if (top != nullptr
-          ? top->expiry_micros > 0
-          : !options_of<weighted::WeightedStats>(*task.fold) && !options_of<weighted::UpsertsToWeights>(*task.fold))
-    return true;
+  const VerbFacts facts = facts_of(task.fold);
+  if (!facts.emits_net_changes) return true;
+  const TopSpec* top = facts.ranking;
   for (const OperatorSpecPtr& each : operators) {
     const rows::Program* const program = each->row_input().program;
     if (program == nullptr && (each->traits().writes_rows || each->traits().keeps_lines)) continue;
     const std::vector<bool> written = program != nullptr ? written_values(*program) : std::vector<bool>();
     if (written.empty() ||
-        (top != nullptr ? !identifies_ranked_row(written, top->top) : std::ranges::count(written, false) > 0))
+        (top != nullptr ? !identifies_ranked_row(written, *top) : std::ranges::count(written, false) > 0))
       return true;
     top = nullptr;  // Further programs must keep all values.
   }

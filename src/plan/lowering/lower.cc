@@ -18,7 +18,6 @@
 #include "engine/time/time_paths.h"
 #include "operators/lines/words/words.h"
 #include "operators/order/sort/sort.h"
-#include "operators/over/spec.h"
 #include "operators/program_traits.h"
 #include "operators/project/by/by.h"
 #include "operators/registry.h"
@@ -559,7 +558,7 @@ class Planner {
     planned().tasks = count;
     planned().shuffled = stage.type() != VerbType::kLimit;
     planned().durable = true;
-    if (const auto* over = options_of<over::OverSpec>(*spec)) planned().time.push_back(describe_state(*over));
+    if (std::string state = spec->describe_state(); !state.empty()) planned().time.push_back(std::move(state));
     segment_.aggregates |= !traits.passes_rows;
     if (!traits.passes_rows) pipeline().is_aggregated = !serves_join;  // Otherwise rows leave before the last epoch.
     pipeline().keyed = false;

@@ -37,7 +37,8 @@ void TimeSpread::follow(const TimeUse& use) {
 void TimeSpread::pass(const LogicalNode& stage) {
   if (!stage.verb || stage.verb->timing().kind != ResultTiming::Kind::kEventTime) return;
   if (stage.stage.is_join()) pass_join(stage);
-  if (options_of<TimedSpec>(*stage.verb) != nullptr) pass_windows(stage);
+  if (const VerbFacts facts = stage.verb->facts(); facts.timing != nullptr)
+    pass_windows(*facts.timing, facts.aggregates);
   const ResultTiming timing = stage.verb->timing();
   if (timing.keeps_old_times && !timing.has_windows) waiting_stage_ = stage.stage.text;
 }
@@ -57,17 +58,16 @@ void TimeSpread::pass_join(const LogicalNode& stage) {
   add(std::max(2 * within, reach) + options.delay_micros.value_or(kDefaultDelayMicros), &disorder_micros_);
 }
 
-void TimeSpread::pass_windows(const LogicalNode& stage) {
-  const TimedSpec& spec = *options_of<TimedSpec>(*stage.verb);
-  RS_CHECK(spec.time && spec.timing.adds_bounds(), "the stage has windows of its own in event time");
-  const bool is_fixed = spec.timing.kind == Timing::Kind::kFixed;
-  if (const auto* const stats = std::get_if<StatsSpec>(&spec.inner)) {
+void TimeSpread::pass_windows(const Timing& timing, const StatsSpec* stats) {
+  RS_CHECK(timing.adds_bounds(), "the stage has windows of its own");
+  const bool is_fixed = timing.kind == Timing::Kind::kFixed;
+  if (stats != nullptr) {
     disorder_micros_ = 0;
     if (!repeats_values(*stats)) span_micros_ = older_micros_ = 0;
   } else if (is_fixed) {
-    add(overlap_of(spec.timing.windows), &disorder_micros_);
+    add(overlap_of(timing.windows), &disorder_micros_);
   }
-  add(is_fixed ? spec.timing.windows.longest_micros() : kUnbounded, &span_micros_);
+  add(is_fixed ? timing.windows.longest_micros() : kUnbounded, &span_micros_);
 }
 
 void TimeSpread::unite(const TimeSpread& other) {

@@ -29,7 +29,7 @@ class TimeSpread {
   static constexpr int64_t kUnbounded = int64_t{1000} * 366 * 86'400 * 1'000'000;
   static void add(int64_t micros, int64_t* sum);
   void pass_join(const LogicalNode& stage);
-  void pass_windows(const LogicalNode& stage);
+  void pass_windows(const Timing& timing, const StatsSpec* stats);
 
   int64_t span_micros_ = 0;  // The greatest distance between two event times of one row.
   int64_t older_micros_ = 0, disorder_micros_ = 0;

@@ -81,9 +81,10 @@ bool has_exact_ends(const Graph& graph) {
     return calls("partition_part") || (has_table && calls("typeof") && calls("isfinite"));
   };
   const auto is_exact = [&](const OperatorSpecPtr& spec) {
-    if (const RunRows* run = options_of<RunRows>(*spec)) return std::ranges::any_of(run->program.steps, is_added);
-    return options_of<ReadMarkedTable>(*spec) != nullptr || options_of<WriteTable>(*spec) != nullptr ||
-           options_of<CheckParquetTypes>(*spec) != nullptr;
+    if (const rows::Program* program = spec->row_input().program) return std::ranges::any_of(program->steps, is_added);
+    const auto* const verb = dynamic_cast<const Verb*>(spec.get());
+    constexpr StoredForm kExactForms[] = {ReadMarkedTable::kForm, WriteTable::kForm, CheckParquetTypes::kForm};
+    return verb != nullptr && std::ranges::count(kExactForms, verb->form()) > 0;
   };
   const auto has_exact = [&](const std::vector<OperatorSpecPtr>& chain) {
     return std::ranges::any_of(chain, is_exact);

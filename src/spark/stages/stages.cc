@@ -10,11 +10,10 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "format/text/python_text.h"
-#include "operators/ends/flatten/flatten.h"
 #include "operators/order/limit/limit.h"
 #include "operators/over/spec.h"
 #include "operators/planning/run_rows.h"
-#include "operators/project/reshape/pivot_verb.h"
+#include "operators/spark_writer.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/syntax/spelling.h"
@@ -46,22 +45,9 @@ std::vector<rows::Slot> slots_of_stats(const StatsSpec& spec) {
 }
 
 VerbProgram program_of(const Verb& verb) {
-  if (const auto* run = options_of<RunRows>(verb)) return {&run->program, {run->line, run->key.value_or(run->line)}};
-  if (const auto* stats = options_of<StatsSpec>(verb)) return {&stats->program, slots_of_stats(*stats), stats->keys};
-  if (const auto* top = options_of<TopSpec>(verb)) return {&top->program, used_slots(*top)};
-  if (const auto* dedup = options_of<DedupSpec>(verb)) return {&dedup->program, used_slots(*dedup)};
-  if (const auto* timed = options_of<TimedSpec>(verb)) {
-    const auto* stats = std::get_if<StatsSpec>(&timed->inner);
-    if (stats == nullptr) return {&timed->program(), used_slots(*timed)};
-    return {&stats->program, slots_of_stats(*stats), stats->keys};
-  }
-  if (const auto* over = options_of<over::OverSpec>(verb)) return {&over->program, used_slots(*over)};
-  if (const auto* limit = options_of<LimitSpec>(verb)) return {&limit->program, {limit->row}};
-  const auto* input = options_of<JoinInputSpec>(verb);
-  if (input == nullptr) return {};
-  VerbProgram of_join{&input->program, input->keys};
-  of_join.results.insert(of_join.results.end(), input->carried.begin(), input->carried.end());
-  return of_join;
+  RowInput input = verb.row_input();
+  if (const StatsSpec* stats = verb.facts().aggregates) return {input.program, slots_of_stats(*stats), stats->keys};
+  return {input.program, std::move(input.results)};
 }
 
 // Returns the arguments of the call that computes the slot.
@@ -116,7 +102,7 @@ class StageTranslator {
       if (action.is_stage && sorts_rows) continue;
       if (!text.empty()) begin_block(text, &frame);
       RS_RETURN_IF_ERROR(
-          placed(text.empty() ? "the job" : "`" + text + "`", sorts_next ? sort(number) : perform(number)));
+          placed(text.empty() ? "the job" : "`" + text + "`", sorts_next ? sort(number) : perform(number, text)));
     }
     if (!texts_[0].empty()) begin_block(absl::StrJoin(texts_[0], " | "), &frames_.at(0));
     RS_RETURN_IF_ERROR(translate_result(job_, plan_.sink(), &frames_.at(0)));
@@ -130,6 +116,7 @@ class StageTranslator {
     const Verb* verb = nullptr;  // Null for a stage on plain lines.
     bool is_stage = false;
     size_t side = kLeftSide;
+    const JoinVerb* join = nullptr;
   };
 
   void list_actions(size_t index) {
@@ -139,11 +126,10 @@ class StageTranslator {
     for (const VerbPtr& verb : node.before_second) actions_.push_back({index, other, verb.get()});
     if (node.kind == LogicalNode::Kind::kSink) return;
     const Verb* verb = node.on_rows ? node.verb.get() : nullptr;
-    if (const auto* join = dynamic_cast<const JoinVerb*>(verb)) {
-      actions_.push_back({index, other, join->inputs[kRightSide].get(), false, kRightSide});
-      verb = join->inputs[kLeftSide].get();
-    }
-    actions_.push_back({index, pipeline, verb, true});
+    const auto* const join = dynamic_cast<const JoinVerb*>(verb);
+    if (join != nullptr) actions_.push_back({index, other, join->inputs[kRightSide].get(), false, kRightSide, join});
+    actions_.push_back(
+        {index, pipeline, join != nullptr ? join->inputs[kLeftSide].get() : verb, true, kLeftSide, join});
   }
 
   // The branch repeats the row stages that no program has taken yet, so it also gets their comments.
@@ -213,8 +199,8 @@ class StageTranslator {
   SlotNames key_names(size_t number) const {
     const std::vector<rows::Slot> keys = program_at(number).keys;
     if (keys.empty()) return {};
-    const auto* const timed = options_of<TimedSpec>(*actions_[number].verb);
-    const size_t first = timed != nullptr && timed->timing.adds_bounds() ? 2 : 0;
+    const Timing* const timing = actions_[number].verb->facts().timing;
+    const size_t first = timing != nullptr && timing->adds_bounds() ? 2 : 0;
     const std::vector<std::string> results = result_names(number);
     SlotNames names;
     for (size_t i = 0; i < keys.size() && first + i < results.size(); ++i)
@@ -250,7 +236,7 @@ class StageTranslator {
     });
   }
 
-  Status perform(size_t number) {
+  Status perform(size_t number, const std::string& text) {
     const Action& action = actions_[number];
     Frame& frame = frames_.at(action.pipeline);
     if (const StageSpec& stage = plan_.stage(action.index).stage;
@@ -259,14 +245,9 @@ class StageTranslator {
       return Ok();
     }
     if (action.verb == nullptr) return line_stage(action.index, &frame);
-    if (options_of<RunRows>(*action.verb) != nullptr) return run_rows(number);
-    if (options_of<JoinInputSpec>(*action.verb) != nullptr) return join_input(number);
-    if (options_of<DedupWithinSpec>(*action.verb) != nullptr)
-      return cannot_translate("each row's fate depends on that of the rows before it",
-                              "for the first row of each period, write: window 1h on TIME | dedup KEY");
-    if (options_of<PivotSpec>(*action.verb) != nullptr)
-      return cannot_translate("Spark needs to know the columns of `pivot`", "list them: pivot COLUMN in (A, B)");
-    if (program_at(number).program != nullptr) return group(number);
+    if (action.verb->facts().line) return run_rows(number);
+    if (const auto* input = options_of<JoinInputSpec>(*action.verb)) return join_input(number, *input);
+    if (action.verb->traits().stateful) return group(number, text);
     RS_CHECK(action.verb->form() == keys_into_lines_verb()->form(), "the planner inserts no other verb");
     frame.keys.push_back(frame.line);
     frame.line = Datum::tuple(std::exchange(frame.keys, {}));
@@ -286,16 +267,17 @@ class StageTranslator {
 
   Status run_rows(size_t number) {
     const Action& action = actions_[number];
-    const RunRows& run = *options_of<RunRows>(*action.verb);
+    const VerbFacts run = action.verb->facts();
+    const rows::Slot line_slot = run.line.value();
     Frame& frame = frames_.at(action.pipeline);
     // The last line is the partition, a tab and the result, unless the partition is a cell of CSV.
     const bool has_partition = number + 1 == actions_.size() && !job_.sink.partitions.empty() && !job_.sink.csv;
-    RS_ASSIGN_OR_RETURN(slots, run_program(number, has_partition ? std::optional(run.line) : std::nullopt));
-    frame.line = slots[run.line];
-    frame.keys = run.key ? slots[*run.key].parts : run.line == rows::kLineSlot ? frame.keys : std::vector<Datum>();
-    if (run.line != rows::kLineSlot) frame.forget_records();
+    RS_ASSIGN_OR_RETURN(slots, run_program(number, has_partition ? std::optional(line_slot) : std::nullopt));
+    frame.line = slots[line_slot];
+    frame.keys = run.key ? slots[*run.key].parts : line_slot == rows::kLineSlot ? frame.keys : std::vector<Datum>();
+    if (line_slot != rows::kLineSlot) frame.forget_records();
     if (!has_partition) return Ok();
-    const rows::Expression& line = expression_of_slot(run.program, run.line);
+    const rows::Expression& line = expression_of_slot(*program_at(number).program, line_slot);
     const std::vector<const rows::Node*> parts = arguments_of(line, line.nodes.back());
     frame.line = Datum::tuple({slots[parts.front()->slot], slots[parts.back()->slot]});
     return Ok();
@@ -303,11 +285,11 @@ class StageTranslator {
 
   // The planner sorts lines that consist of order_key(sortable(COLUMN), DESCENDING) for each key, a tab and the row.
   Status sort(size_t number) {
-    const RunRows& run = *options_of<RunRows>(*actions_[number].verb);
+    const rows::Slot line_slot = actions_[number].verb->facts().line.value();
     Frame& frame = frames_.at(actions_[number].pipeline);
     if (frame.phase != Frame::Phase::kFinite) return cannot_translate("the input never ends", "use a window and `top`");
-    RS_ASSIGN_OR_RETURN(slots, run_program(number, run.line));
-    const rows::Expression& line = expression_of_slot(run.program, run.line);
+    RS_ASSIGN_OR_RETURN(slots, run_program(number, line_slot));
+    const rows::Expression& line = expression_of_slot(*program_at(number).program, line_slot);
     const std::vector<const rows::Node*> parts = arguments_of(line, line.nodes.back());
     RS_CHECK(parts.size() >= 3, "there is a key");
     frame.keys.clear();
@@ -326,36 +308,40 @@ class StageTranslator {
     return Ok();
   }
 
-  Status join_input(size_t number) {
+  Status join_input(size_t number, const JoinInputSpec& input) {
     const Action& action = actions_[number];
     RS_ASSIGN_OR_RETURN(slots, run_program(number));
     frames_.at(action.pipeline).keys.clear();
-    joined_[action.side] = {&frames_.at(action.pipeline), options_of<JoinInputSpec>(*action.verb), std::move(slots)};
+    joined_[action.side] = {&frames_.at(action.pipeline), &input, std::move(slots)};
     if (action.side == kRightSide) return Ok();
-    return translate_join(dynamic_cast<const JoinVerb&>(*plan_.stage(action.index).verb).spec, joined_,
-                          window_zone(action));
+    return translate_join(action.join->spec, joined_, window_zone(action));
   }
 
-  Status group(size_t number) {
+  Status group(size_t number, const std::string& text) {
     const Action& action = actions_[number];
+    const VerbFacts facts = action.verb->facts();
+    const auto* const over = options_of<over::OverSpec>(*action.verb);
+    const auto* const limit = options_of<LimitSpec>(*action.verb);
+    const auto* const timed = options_of<TimedSpec>(*action.verb);
+    const auto* const dedup = timed ? std::get_if<DedupSpec>(&timed->inner) : options_of<DedupSpec>(*action.verb);
+    if (!over && !limit && !dedup && !facts.aggregates && !facts.ranking) {
+      SparkWriter spark({.text = text, .argv = job_.stages[action.index].argv});
+      action.verb->to_spark(spark);
+      RS_CHECK(!spark.refusal().ok(), "to_spark() translates only verbs on plain lines");
+      return spark.refusal();
+    }
     Frame* const frame = &frames_.at(action.pipeline);
     RS_ASSIGN_OR_RETURN(slots, run_program(number));
     frame->keys.clear();
-    if (const auto* over = options_of<over::OverSpec>(*action.verb)) return translate_over(*over, slots, frame);
-    if (const auto* limit = options_of<LimitSpec>(*action.verb)) return translate_limit(*limit, slots, frame);
+    if (over != nullptr) return translate_over(*over, slots, frame);
+    if (limit != nullptr) return translate_limit(*limit, slots, frame);
     const GroupContext context{.slots = slots,
-                               .timed = options_of<TimedSpec>(*action.verb),
+                               .timed = timed,
                                .zone = window_zone(action),
                                .names = result_names(number),
                                .keeps_order = job_.stages[action.index].type() != VerbType::kDistinct};
-    const auto spec = [&]<class Spec>(const Spec*) {
-      return context.timed != nullptr ? std::get_if<Spec>(&context.timed->inner) : options_of<Spec>(*action.verb);
-    };
-    if (const auto* stats = spec(static_cast<const StatsSpec*>(nullptr)))
-      return translate_stats(*stats, context, frame);
-    const auto* const top = spec(static_cast<const TopSpec*>(nullptr));
-    RS_RETURN_IF_ERROR(top != nullptr ? translate_top(*top, context, frame)
-                                      : translate_dedup(*spec(static_cast<const DedupSpec*>(nullptr)), context, frame));
+    if (facts.aggregates != nullptr) return translate_stats(*facts.aggregates, context, frame);
+    RS_RETURN_IF_ERROR(dedup ? translate_dedup(*dedup, context, frame) : translate_top(*facts.ranking, context, frame));
     if (frame->line.value.column != "line") frame->forget_records();
     return Ok();
   }
@@ -376,7 +362,7 @@ StatusOr<Stages> translate_stages(const JobSpec& job, const std::vector<SourceFr
   for (const LogicalNode& node : plan.nodes)
     if (node.output.has_weights || node.converter)
       return not_in_spark("a result that changes", "Spark cannot take a row back", "omit --engine spark");
-  if (plan.sink().verb != nullptr && options_of<FlattenSpec>(*plan.sink().verb) != nullptr)
+  if (facts_of(plan.sink().verb).writes_header)
     return not_in_spark("writing JSON records as CSV", "Spark does not flatten them",
                         "select the columns: ... | select A,B > csv:FILE");
   return StageTranslator(job, plan, sources, batches).translate();

@@ -244,8 +244,6 @@ class DedupVerb final : public VerbOf<DedupSpec> {
     traits.passes_rows = !options().keep_last;
     return traits;
   }
-  RowInput row_input() const override { return {&options().program, used_slots(options())}; }
-  Status check() const override { return rows::check_program(options().program, used_slots(options())); }
 
   std::unique_ptr<Combiner> make_combiner() const override {
     Accumulators accumulators;
@@ -263,12 +261,6 @@ class DedupVerb final : public VerbOf<DedupSpec> {
 };
 }  // namespace
 }  // namespace stats
-
-std::vector<rows::Slot> used_slots(const DedupSpec& spec) {
-  std::vector<rows::Slot> slots = spec.keys;
-  slots.push_back(spec.row);
-  return slots;
-}
 
 VerbPtr dedup_verb(DedupSpec spec) { return make_verb<stats::DedupVerb>(std::move(spec)); }
 VerbDecoder dedup_decoder() { return decoder_of<stats::DedupVerb>(); }

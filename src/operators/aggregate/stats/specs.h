@@ -62,6 +62,7 @@ struct Aggregation {
 
   bool follows_order() const;
   bool is_valid() const;
+  void list_slots(SlotList& f) const;
 };
 
 // Emits one line of InputFormat::Kind::kTyped for each key: the key's columns, and then one for each aggregation.
@@ -84,11 +85,14 @@ struct StatsSpec {
     });
   }
   bool follows_order() const { return std::ranges::any_of(aggregations, &Aggregation::follows_order); }
+  void list_slots(SlotList& f) const { f(program, keys, aggregations); }
+  VerbFacts facts() const { return {.aggregates = this}; }
 };
 
 struct RankColumn {
   rows::Slot slot = 0;
   bool ascending = false;
+  void list_slots(SlotList& f) const { f(slot); }
 };
 
 // Emits the `limit` first rows of each key in the order of `ranks`, with nulls last.
@@ -103,6 +107,8 @@ struct TopSpec {
   rows::Slot row = 0;  // The line to emit, as kText.
   uint64_t limit = 0;
   bool with_ties = false;  // It also emits the rows that rank as the last one does.
+  void list_slots(SlotList& f) const { f(program, keys, ranks, tie_breaker, row); }
+  VerbFacts facts() const { return {.holds_rows = true, .ranking = this}; }
 };
 
 // Emits the first or last row of each key, in the order of the input.
@@ -113,12 +119,9 @@ struct DedupSpec {
   std::vector<rows::Slot> keys = {};
   rows::Slot row = 0;  // The line to emit, as kText.
   bool keep_last = false;
+  void list_slots(SlotList& f) const { f(program, keys, row); }
+  VerbFacts facts() const { return {.holds_rows = keep_last}; }
 };
-
-// The slots that the verb reads, to which its program can be pruned.
-std::vector<rows::Slot> used_slots(const StatsSpec& spec);
-std::vector<rows::Slot> used_slots(const TopSpec& spec);
-std::vector<rows::Slot> used_slots(const DedupSpec& spec);
 
 // A verb must outlive the combiners, states and operators that it makes.
 VerbPtr stats_verb(StatsSpec spec);

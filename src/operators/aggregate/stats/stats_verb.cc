@@ -102,7 +102,6 @@ class StatsVerb final : public VerbOf<StatsSpec> {
     return traits;
   }
 
-  RowInput row_input() const override { return {&options().program, used_slots(options())}; }
   Status check() const override {
     const StatsSpec& spec = options();
     if ((spec.keys.empty() && spec.aggregations.empty()) ||
@@ -142,14 +141,10 @@ std::optional<rows::Slot> required_slot(const StatsSpec& spec) {
 }
 }  // namespace stats
 
-std::vector<rows::Slot> used_slots(const StatsSpec& spec) {
-  std::vector<rows::Slot> slots = spec.keys;
-  for (const Aggregation& aggregation : spec.aggregations) {
-    if (aggregation.kind != Aggregation::Kind::kCountRows) slots.push_back(aggregation.argument);
-    if (aggregate_of(aggregation.kind).takes(AggregateArguments::Second::kOrder)) slots.push_back(aggregation.order);
-    slots.insert(slots.end(), aggregation.place.begin(), aggregation.place.end());
-  }
-  return slots;
+void Aggregation::list_slots(SlotList& f) const {
+  if (kind != Kind::kCountRows) f(argument);
+  if (aggregate_of(kind).takes(AggregateArguments::Second::kOrder)) f(order);
+  f(place);
 }
 
 VerbPtr stats_verb(StatsSpec spec) { return make_verb<stats::StatsVerb>(std::move(spec)); }

@@ -54,7 +54,6 @@ class TopVerb final : public VerbOf<TopSpec> {
     return traits;
   }
 
-  RowInput row_input() const override { return {&options().program, used_slots(options())}; }
   Status check() const override {
     if (options().limit == 0) return make_error(ErrorId::kStateDamaged, "the plan of `top` has no limit");
     return rows::check_program(options().program, used_slots(options()));
@@ -80,13 +79,6 @@ std::unique_ptr<GroupResults> make_results(const TopSpec& spec, Accumulators* to
   return std::make_unique<TopResults>(spec, to);
 }
 }  // namespace stats
-
-std::vector<rows::Slot> used_slots(const TopSpec& spec) {
-  std::vector<rows::Slot> slots = spec.keys;
-  for (const RankColumn& column : spec.ranks) slots.push_back(column.slot);
-  slots.insert(slots.end(), {spec.tie_breaker, spec.row});
-  return slots;
-}
 
 VerbPtr top_verb(TopSpec spec) { return make_verb<stats::TopVerb>(std::move(spec)); }
 VerbDecoder top_decoder() { return decoder_of<stats::TopVerb>(); }

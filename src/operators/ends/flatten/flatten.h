@@ -18,6 +18,7 @@ struct FlattenSpec {
   std::vector<std::string> first_paths = {};  // These come first, even if no record has them.
   char separator = ',';
   bool guards_formulas = true;
+  VerbFacts facts() const { return {.writes_header = true}; }
 };
 template <class Fields>
 void fields_of(FlattenSpec& spec, Fields& f) {

@@ -43,6 +43,7 @@ struct GateInput {
   static constexpr OperatorTraits kTraits = {.stateful = true, .keys = KeyEffect::kDrops};
   uint32_t place = 0;
   bool takes_back = false;  // A fill sends the old result in this way. It is not stored.
+  VerbFacts facts() const { return {.gated_sink = place}; }
 };
 
 VerbPtr gate_verb(Gate gate);

@@ -237,10 +237,10 @@ class ReloadingLookupVerb final : public VerbOf<ReloadingLookupSpec> {
   explicit ReloadingLookupVerb(ReloadingLookupSpec spec, Watcher watch = nullptr)
       : VerbOf(std::move(spec)), watch_(std::move(watch)) {}
 
-  RowInput row_input() const override {
-    RowInput input{&options().program, options().keys};
-    input.results.push_back(options().row);
-    return input;
+  std::string computation() const override {
+    ReloadingLookupSpec spec = options();
+    spec.first.rows.clear();  // The task replaces them whenever the table changes.
+    return without_slots(std::move(spec));
   }
   Status check() const override {
     const ReloadingLookupSpec& spec = options();

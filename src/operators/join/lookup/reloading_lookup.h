@@ -26,6 +26,8 @@ struct ReloadingLookupSpec {
   std::vector<uint32_t> positions = {};  // For each column of the table: the index of its value in that line.
   std::vector<std::string> words = {};   // Those of the stage, without a pin.
   LookupTable first = {};                // The version of the first start. It fixes the columns.
+  void list_slots(SlotList& f) const { f(program, keys, row); }
+  VerbFacts facts() const { return {.unrepeatable = kLooksUpPresentRows}; }
 };
 template <class Fields>
 void fields_of(ReloadingLookupSpec& spec, Fields& f) {

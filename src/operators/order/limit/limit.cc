@@ -150,7 +150,6 @@ class LimitOperator final : public StatefulOperator {
 class LimitVerb final : public VerbOf<LimitSpec> {
  public:
   using VerbOf::VerbOf;
-  Status check() const override { return rows::check_program(options().program, row_input().results); }
   RowInput row_input() const override { return {&options().program, {options().row}}; }
   std::unique_ptr<Combiner> make_combiner() const override { return std::make_unique<LimitSender>(options()); }
   std::unique_ptr<AggregateState> make_state() const override { return std::make_unique<RowCounter>(); }

@@ -15,6 +15,7 @@ struct LimitSpec {
   rows::Program program = {};
   rows::Slot row = 0;  // The line to emit, as kText.
   uint64_t begin = 0, end = 0;
+  VerbFacts facts() const { return {.can_complete = end != kNoEnd}; }
 };
 template <class Fields>
 void fields_of(LimitSpec& spec, Fields& f) {

@@ -91,7 +91,6 @@ class SortOperator final : public stats::EpochOperator {
 class SortVerb final : public VerbOf<SortSpec> {
  public:
   using VerbOf::VerbOf;
-  Status check() const override { return rows::check_program(options().program, row_input().results); }
   RowInput row_input() const override {
     std::vector<rows::Slot> slots = {options().row};
     for (const RankColumn& key : options().keys) slots.push_back(key.slot);

@@ -13,6 +13,7 @@ struct SortSpec {
   rows::Program program = {};
   std::vector<RankColumn> keys = {};
   rows::Slot row = 0;  // The line to emit, as kText. Its bytes order the rows with equal keys.
+  VerbFacts facts() const { return {.holds_rows = true}; }
 };
 template <class Fields>
 void fields_of(SortSpec& spec, Fields& f) {

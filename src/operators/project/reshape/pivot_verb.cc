@@ -20,6 +20,7 @@
 #include "format/text/scan.h"
 #include "operators/aggregate/faults.h"
 #include "operators/project/reshape/reshape.h"
+#include "operators/spark_writer.h"
 #include "rows/value/convert.h"
 
 namespace rs {
@@ -219,6 +220,9 @@ class PivotVerb final : public VerbOf<PivotSpec> {
     if (spec.cells.keys.size() != spec.key_names.size() + 1 || spec.cells.aggregations.size() != 1)
       return make_error(ErrorId::kStateDamaged, "the plan of `pivot` is malformed");
     return cells_->check();
+  }
+  void to_spark(SparkWriter& spark) const override {
+    spark.refuse("Spark needs to know the columns of `pivot`", "list them: pivot COLUMN in (A, B)");
   }
   RowInput row_input() const override { return cells_->row_input(); }
   std::unique_ptr<Combiner> make_combiner() const override { return cells_->make_combiner(); }
