@@ -10,6 +10,7 @@ FILE_MEDIAN, FILE_95, FILE_HARD = 150, 600, 800
 FUNCTION_95, FUNCTION_HARD = 45, 70
 PURE_VIRTUALS, CONSTRUCTOR_ARGUMENTS = 7, 6
 LARGEST_FILE = 1_000_000
+OPTION_CASTS = 19
 
 REAL = "src/io/real/"  # the only place that touches the system
 COMPOSING_MODULES = ("embedded", "spark", "node", "worker", "pgwire", "serve", "main", "sim")
@@ -31,6 +32,7 @@ ENDING_FILES = ("src/main/", REAL, "src/base/check.cc")
 VAGUE = "Util|Utils|Utility|Helper|Helpers|Common|Manager|Misc"
 VERB_DECLARATION = re.compile(r'(?:\.example = \{|describe_fold<\w+>\()"(\w+)"')
 STAGE_TYPES = re.compile(r"\b(?:JobSpec|StageSpec|StageIdentity|VerbDescriptor|LogicalNode)\b|\bstage_?(?:\.|->)argv\b")
+OPTION_CAST = re.compile(r"\boptions_of<|_cast<(?:const )?(?:\w+Verb\b|VerbOf<)")
 COMPARISON = r"(?<![-<>])(?:[<>]=?|[=!]=)(?![<>])"
 # The meta store has revisions too, so a plain `revision` counts only where it is compared with a number.
 JOB_REVISION = r"(?:\b(?:graph_?|old|earlier|stored)(?:\.|->)revision|revision\.number|\bk\w*Revision\d*)\b"
@@ -232,6 +234,17 @@ def verb_names(tree: list[Source]) -> Iterator[tuple[str, int, str]]:
                 yield source.path, line, f"{words}: use the verb's VerbType, or declare the property in its VerbDescriptor"
 
 
+def option_casts(tree: list[Source]) -> Iterator[tuple[str, int, str]]:
+    """Code outside operators/ asks a verb instead of casting it to its options. The simulator is a test, and is exempt.
+
+    The remaining casts translate a verb to Spark, recognize a plan of an earlier release, or serve one verb alone.
+    """
+    casts = [(source.path, line) for source in tree if source.module not in ("", "operators", "sim") and not source.is_test
+             for line, _ in offences(source, source.code, OPTION_CAST)]
+    for path, line in casts if len(casts) > OPTION_CASTS else []:
+        yield path, line, f"one of {len(casts)} casts to options; at most {OPTION_CASTS}, so ask the Verb or its VerbFacts"
+
+
 def revisions(tree: list[Source]) -> Iterator[tuple[str, int, str]]:
     """Only released/ knows what a job's revision means. Other code may store and copy it, but decides by Rules."""
     for source in tree:
@@ -289,4 +302,4 @@ def large_files(tree):
 
 
 RULES = (edges, halves, file_length, function_length, interfaces, constructors, door, sharing, endings, names, verb_names,
-         revisions, unfinished, dead_code, machine_paths, sleeping_tests, harness, large_files)
+         option_casts, revisions, unfinished, dead_code, machine_paths, sleeping_tests, harness, large_files)

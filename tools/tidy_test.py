@@ -54,6 +54,16 @@ class Tidy(unittest.TestCase):
             self.keeps(verbs | {"src/operators/b.cc": text, "src/node/a_test.cc": text})
         self.keeps(verbs | {"src/node/a.cc": 'bool f(Text command) { return command == "top"; }\n'})
 
+    def test_option_casts(self):
+        allowed = {"src/node/a.cc": "auto* a = options_of<TopSpec>(verb);\n" * 19}
+        places = [f"src/node/a.cc:{line}" for line in range(1, 20)]
+        for cast in ("options_of<weighted::Gate>(verb)", "dynamic_cast<const JoinVerb*>(verb)",
+                     "static_cast<const VerbOf<TopSpec>&>(verb)"):
+            text = f"auto b = {cast};\n"
+            self.breaks("option_casts", allowed | {"src/node/b.cc": text}, *places, "src/node/b.cc:1")
+            self.keeps(allowed | {"src/operators/b.cc": text, "src/node/b_test.cc": text})
+        self.keeps(allowed | {"src/node/b.cc": "auto* b = dynamic_cast<const Verb*>(spec);\n"})
+
     def test_revisions(self):
         for test in ("graph_.revision >= 2", "job.revision.number < kRevision040", "level > job->revision.number",
                      "rows->revision < kNewRevision", "plan.revision > 0", "!job.revision.former_ends",
