@@ -42,7 +42,7 @@ struct SelectedColumn {
 using SelectedColumns = std::vector<SelectedColumn>;
 
 StageSpec select_stage(const SelectedColumns& columns) {
-  Operands list;
+  ColumnArguments list;
   for (const auto& [name, source] : columns) list.items.push_back({rows::column_syntax({source}, true), name});
   return compiled_stage("select", std::move(list));
 }
@@ -61,11 +61,8 @@ const rows::Syntax& without_type_marks(const rows::Syntax& value) {
 // Returns nothing unless the stage is a `select` that only keeps and renames columns.
 std::optional<SelectedColumns> selected_columns(const StageSpec& stage) {
   if (!is_select(stage)) return std::nullopt;
-  const auto items =
-      stage.operands
-          ? stage.operands->items
-          : rows::parse_list(!stage.arguments.empty() ? stage.arguments
-                                                      : absl::StrJoin(stage.argv.begin() + 1, stage.argv.end(), ","));
+  const std::string words = absl::StrJoin(stage.argv.begin() + 1, stage.argv.end(), ",");
+  const auto items = stage.operands || !stage.arguments.empty() ? items_of(call_of(stage)) : rows::parse_list(words);
   if (!items.ok()) return std::nullopt;
   SelectedColumns columns;
   for (const rows::ListItem& item : *items) {

@@ -132,8 +132,9 @@ class StateTracer {
   void open_window(const std::string& text) {
     StageWord word = next_stage_word(text, 0);
     while (!word.text.empty() && word.text != "on") word = next_stage_word(text, word.end());
-    const bool has_time = operands_ != nullptr && !operands_->items.empty();
-    const std::string time(has_time ? operands_->items[0].value.text : next_stage_word(text, word.end()).text);
+    const WindowArguments* const compiled = std::get_if<WindowArguments>(operands_);
+    const std::string time(compiled != nullptr && compiled->time ? compiled->time->value.text
+                                                                 : next_stage_word(text, word.end()).text);
     const Term* const window = terms_.make(TermKind::kCall, kWindowTimeCall, {column(time)});
     for (const char* bound : {"window_start", "window_end"})
       rows_->keys[bound] = terms_.make(TermKind::kPassage, bound, {window});

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/released/revision.h"
+#include "operators/operands.h"
 #include "operators/verb.h"
 #include "operators/verb_type.h"
 
@@ -15,9 +16,35 @@ namespace io {
 class Directory;
 }
 class RowBuilder;
+class RowScope;
 struct LookupTable;
-struct Operands;
 struct TableColumns;
+
+// Where the second input stands in the arguments of a join stage. The parentheses around a pipeline belong to it.
+struct SecondInputSpan {
+  size_t begin = 0, end = 0;
+};
+
+// What the planner tells a verb on rows.
+struct StageContext {
+  std::string_view text = {};         // VerbCall::arguments, for messages and for the names of computed columns.
+  bool lacks_end = false;             // The stage never learns of the end of its input.
+  bool emits_changes = false;         // The verb emits after each epoch, and not only when its input has ended.
+  bool needs_weights = false;         // If its results change, it must delete the earlier ones.
+  bool marks_empty_groups = false;    // A group that vanishes also gives the result of no rows, with the weight 0.
+  RowBuilder* second_rows = nullptr;  // The second input of a join.
+  bool second_emits_changes = false;
+};
+
+// What a verb on rows tells the planner.
+struct PlannedVerb {
+  VerbPtr verb = {};                          // Null if the stage only adds steps to the program.
+  std::optional<TimeUse> time = {};           // Set if the verb follows time.
+  VerbPtr converter = {};                     // See LogicalNode.
+  bool has_deletions = false;                 // One of its rows can vanish without a replacement.
+  std::optional<TimeUse> second_time = {};    // Of the second input of a join.
+  std::vector<std::string> second_keys = {};  // The names of that input's keys.
+};
 
 struct VerbCall {
   VerbWords argv;
@@ -27,8 +54,36 @@ struct VerbCall {
   bool as_typed = false;                  // No release accepts this spelling, and `argv` is the verb and `arguments`.
   const Rules* rules = &current_rules();  // Those of the job; set only for parse and parse_columns.
   const LookupTable* table = nullptr;     // See StageSpec::table.
-  const Operands* operands = nullptr;     // If it is set, the planner reads no words (operators/operands.h).
+  const Operands* operands = nullptr;     // Those of a stage that was compiled from SQL, whose words are only printed.
+  SecondInputSpan second = {};
+  StageContext context = {};  // Set only for plan_rows.
 };
+
+// These return the operands of the call if it has any, and otherwise parse its arguments. See rows::parse_list() for
+// `end`.
+StatusOr<std::vector<rows::ListItem>> items_of(const VerbCall& call, size_t* end = nullptr);
+StatusOr<rows::Syntax> condition_of(const VerbCall& call);
+
+// Makes a VerbDescriptor::plan_rows of a parser, which turns words into a struct, and a planner, which sees only that:
+//   StatusOr<Arguments> parse(const VerbCall& call, const RowScope& rows);
+//   StatusOr<PlannedVerb> plan(Arguments arguments, const StageContext& stage, RowBuilder* rows);
+// A compiled stage brings its struct and skips the parser. The planner of a stateless verb may return a Status.
+template <auto kParse, auto kPlan, class Builder = RowBuilder>
+StatusOr<PlannedVerb> parse_then_plan(const VerbCall& call, Builder* rows) {
+  using Arguments = typename decltype(kParse(call, *rows))::value_type;
+  const Arguments* compiled = nullptr;
+  if constexpr (std::is_constructible_v<Operands, Arguments>) compiled = std::get_if<Arguments>(call.operands);
+  RS_ASSIGN_OR_RETURN(arguments, compiled != nullptr ? *compiled : kParse(call, *rows));
+  StageContext stage = call.context;
+  stage.text = call.arguments;
+  auto planned = kPlan(std::move(arguments), stage, rows);
+  if constexpr (std::is_same_v<decltype(planned), Status>)
+    return planned.ok() ? StatusOr<PlannedVerb>(PlannedVerb()) : planned;
+  else
+    return planned;
+}
+// The parser of a verb whose arguments are one list. Without arguments, the list is empty.
+StatusOr<ListArguments> parse_list_arguments(const VerbCall& call, const RowScope& rows);
 
 // When a stage is planned by VerbDescriptor::plan_rows.
 enum class RowUse {
@@ -66,11 +121,11 @@ struct VerbDescriptor {
   StatusOr<bool> (*inline_files)(VerbWords argv, io::Directory* files, std::vector<std::string>* to,
                                  std::string* reads) = nullptr;
 
-  // Plans a stage on rows (operators/planning/row_builder.h). A stateless stage adds its steps to *rows and returns
-  // null. A stateful one returns its verb, whose combiner runs RowBuilder::take_program(). An error with an offset
-  // (rows/expr/caret.h) gets a caret at that byte of call.arguments, and any other error gets one at the verb.
-  // A verb that has only this hook needs no parse().
-  StatusOr<VerbPtr> (*plan_rows)(const VerbCall& call, RowBuilder* rows) = nullptr;
+  // Plans a stage on rows (operators/planning/row_builder.h), usually through parse_then_plan(). A stateless stage
+  // only adds its steps to *rows. A stateful one returns its verb, whose combiner runs RowBuilder::take_program().
+  // An error with an offset (rows/expr/caret.h) gets a caret at that byte of call.arguments, and any other error gets
+  // one at the verb. A verb that has only this hook needs no parse().
+  StatusOr<PlannedVerb> (*plan_rows)(const VerbCall& call, RowBuilder* rows) = nullptr;
   // Decides by the words alone. If it is null, a verb with plan_rows has kOnTables if it has parse(), else kAlways.
   RowUse (*row_use)(VerbWords argv) = nullptr;
   // The stage is read as typed, up to a `|` outside quotes and parentheses or a `>` before a sink. If its words are a
@@ -89,7 +144,6 @@ struct VerbDescriptor {
   // If it returns true for the text after the name, the stage is this verb even if it yields to a program otherwise.
   bool (*is_unambiguous)(std::string_view arguments) = nullptr;
   bool Rules::*rule = nullptr;  // Jobs without this rule lack the verb, because their nodes may.
-  bool takes_operands = false;  // plan_rows() knows VerbCall::operands.
 
   bool names_key(VerbWords argv) const { return arguments_are_key && argv.size() > 1; }
   bool takes_columns() const { return columns >= ColumnRule::kNames || parse == nullptr; }

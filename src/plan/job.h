@@ -41,7 +41,6 @@ struct SinkSpec : SinkAddress {
 
 struct JobQuery;
 struct LookupTable;
-struct Operands;
 struct StageOrigin;
 
 // The values of `operator --event-time COLUMN --delay D --idle D`, as typed. Those that were not given are empty.

@@ -11,10 +11,10 @@
 
 #include "base/status.h"
 #include "format/data_type.h"
+#include "operators/operands.h"
 
 namespace rs {
 struct JobSpec;
-struct Operands;
 
 struct QueryScript {
   std::string text;

@@ -4,22 +4,22 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "operators/aggregate/stats/plan.h"
+#include "operators/planning/row_builder.h"
 #include "operators/planning/run_rows.h"
+#include "operators/registry.h"
 
 namespace rs::sim {
 namespace {
 struct RowStage {
   const char *verb, *arguments;
-  StatusOr<VerbPtr> (*plan)(const VerbCall& call, RowBuilder* rows);
 };
 
 RowStage row_stage(const std::string& what) {
-  if (what == "first") return {"dedup", "keep=first", plan_dedup};
-  if (what == "last") return {"dedup", "keep=last", plan_dedup};
-  if (what == "best") return {"top", "2 length(line)", plan_top};
+  if (what == "first") return {"dedup", "keep=first"};
+  if (what == "last") return {"dedup", "keep=last"};
+  if (what == "best") return {"top", "2 length(line)"};
   RS_CHECK(what == "stats", "the workload names a stage that exists");
-  return {"stats", "count(), sum(length(line)), count_distinct(line), max(length(line))", plan_stats};
+  return {"stats", "count(), sum(length(line)), count_distinct(line), max(length(line))"};
 }
 }  // namespace
 
@@ -40,9 +40,10 @@ void plan_row_fold(const std::string& what, TaskSpec* task) {
   const std::vector<std::string> argv = {stage.verb, stage.arguments};
   RowBuilder rows;
   rows.set_keys({rows.find("1").value()});
-  const StatusOr<VerbPtr> verb = stage.plan({.argv = argv, .arguments = stage.arguments, .as_typed = true}, &rows);
-  RS_CHECK(verb.ok(), "the stage is valid");
-  task->fold = *verb;
+  const StatusOr<PlannedVerb> planned =
+      find_verb(stage.verb)->plan_rows({.argv = argv, .arguments = stage.arguments, .as_typed = true}, &rows);
+  RS_CHECK(planned.ok(), "the stage is valid");
+  task->fold = planned->verb;
   const rows::Slot line = rows.line();
   task->chain.push_back(run_rows_verb({.program = rows.take_program({&line, 1}), .line = line}));
 }

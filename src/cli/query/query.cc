@@ -31,7 +31,7 @@ void leave_weights_to_display(sql::CompiledQuery* compiled) {
   if (job.sink.settings.erase("changes") == 0) return;
   std::vector<sql::DisplayKey> order = compiled->display_order;
   if (order.empty() && !needs_weights_on_terminal(job)) order.emplace_back();
-  Operands keys;
+  ListArguments keys;
   for (const sql::DisplayKey& key : order)
     keys.items.push_back({.value = {.text = absl::StrCat(key.column + 1), .type = rows::Type::kDecimal},
                           .descending = key.descending ? std::optional(true) : std::nullopt});

@@ -14,6 +14,7 @@
 #include "engine/test_emitter.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/aggregate/stats/plan.h"
+#include "operators/registry.h"
 
 namespace rs::stats {
 namespace {
@@ -94,11 +95,7 @@ VerbPtr verb_by_k(const std::string& name, const std::string& arguments) {
   rows.read_source({}, {}, {});
   if (name != "dedup" && name != "distinct") rows.set_keys({rows.find("k").value()});
   const std::vector<std::string> argv = {name, arguments};
-  const auto plan = name == "stats"   ? plan_stats
-                    : name == "top"   ? plan_top
-                    : name == "dedup" ? plan_dedup
-                                      : plan_simple_aggregate;
-  return plan({.argv = argv, .arguments = arguments, .as_typed = true}, &rows).value();
+  return find_verb(name)->plan_rows({.argv = argv, .arguments = arguments, .as_typed = true}, &rows).value().verb;
 }
 
 VerbPtr line_verb_by_k(AggregateSpec::Fold fold) {

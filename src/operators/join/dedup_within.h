@@ -9,5 +9,5 @@
 namespace rs {
 // True if the arguments of a dedup stage have the word `within` before a duration.
 bool has_within_clause(std::string_view arguments);
-StatusOr<VerbPtr> plan_dedup_within(const VerbCall& call, RowBuilder* rows);
+StatusOr<PlannedVerb> plan_dedup_within(const VerbCall& call, RowBuilder* rows);
 }  // namespace rs

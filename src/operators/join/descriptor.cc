@@ -1,16 +1,9 @@
 #include "operators/descriptor.h"
 
+#include "operators/join/join.h"
 #include "operators/join/specs.h"
-#include "operators/parse_words.h"
 
 namespace rs {
-namespace {
-// The planner calls plan_join() instead, once it has found the second input.
-StatusOr<VerbPtr> refuse_join_without_input(const VerbCall&, RowBuilder*) {
-  return wrong_use("join", "expected a second input", "join json:views.jsonl on ad within 10m of time");
-}
-}  // namespace
-
 OperatorDescriptor describe_join() {
   return {
       .verbs = {{.name = "join",
@@ -18,9 +11,8 @@ OperatorDescriptor describe_join() {
                  .example = {"join", "json:views.jsonl", "on", "ad"},
                  .traits = JoinSpec::kTraits,
                  .columns = ColumnRule::kNames,
-                 .plan_rows = refuse_join_without_input,
-                 .reads_text = true,
-                 .takes_operands = true}},
+                 .plan_rows = parse_then_plan<parse_join, plan_join>,
+                 .reads_text = true}},
       .help = {{"join SOURCE on a=b",
                 "pairs rows with those of a second input; `join left` also\n"
                 "keeps the unmatched ones. `join semi` keeps the rows with\n"

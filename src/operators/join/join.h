@@ -8,17 +8,13 @@
 #include "operators/planning/row_builder.h"
 
 namespace rs {
-// Where the second input stands in the arguments of a join stage. The parentheses around a pipeline belong to it.
-struct SecondInputSpan {
-  size_t begin = 0, end = 0;
-};
-
-// Plans a join of the rows of *left with those of *right. Afterwards *left describes the joined rows, and
-// `time_use` and parsed_input() of each builder describe its input. Errors have offsets into call.arguments.
+StatusOr<JoinArguments> parse_join(const VerbCall& call, const RowScope& rows);
+// Plans a join of *rows with StageContext::second_rows. Afterwards *rows describes the joined rows, and parsed_input()
+// of each builder describes its input.
 //
 // The verb stores only the columns that later stages use, so it is complete only after the next
-// left->take_program(). Until then only traits() may be called.
-StatusOr<VerbPtr> plan_join(const VerbCall& call, SecondInputSpan second, RowBuilder* left, RowBuilder* right);
+// rows->take_program(). Until then only traits() may be called.
+StatusOr<PlannedVerb> plan_join(JoinArguments join, const StageContext& stage, RowBuilder* rows);
 
 struct JoinFacts {
   bool emits_unmatched = false;  // It is a left or an anti join.

@@ -16,7 +16,6 @@
 #include "engine/task/chunk_router.h"
 #include "engine/task/stateful_operator.h"
 #include "engine/time/row_queue.h"
-#include "operators/join/join_words.h"
 #include "operators/join/specs.h"
 #include "rows/expr/caret.h"
 #include "rows/value/convert.h"
@@ -372,11 +371,13 @@ TEST(JoinWords, AnySequenceOfWordsIsParsedOrGetsACaretInsideTheStage) {
   const std::vector<std::string> words = {"on", "as",    "v", "a=b", "a", ",",        "=",    "within", "5m",
                                           "of", "(x,y)", "`", "(",   ")", "delay=1s", "left", "where",  "(a<b)"};
   std::mt19937 dice(1);
+  RowBuilder rows;
   int parsed = 0;
   for (int round = 0; round < 20'000; ++round) {
     std::string text = round % 2 == 0 ? "json:b on" : "json:b";
     for (size_t count = dice() % 7; count > 0; --count) absl::StrAppend(&text, " ", words[dice() % words.size()]);
-    const StatusOr<JoinWords> result = parse_join_words(&text, {0, 6});
+    const StatusOr<JoinArguments> result =
+        parse_join({.argv = {}, .arguments = text, .second = {0, 6}, .context = {.second_rows = &rows}}, rows);
     parsed += result.ok();
     ASSERT_TRUE(result.ok() ? !result->keys.empty() : rows::placed_error(result.status()).value().offset <= text.size())
         << text;

@@ -1,15 +1,17 @@
-#include "operators/join/join_words.h"
-
+// The words of a join stage, apart from its second input.
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "base/check.h"
-#include "operators/operands.h"
+#include "operators/join/join.h"
+#include "operators/parse_words.h"
+#include "operators/planning/event_time.h"
 #include "operators/planning/row_join.h"
 #include "rows/expr/caret.h"
 
-namespace rs::joins {
+namespace rs {
+namespace joins {
 namespace {
 using rows::expression_error;
 constexpr const char* kJoinUsage =
@@ -57,13 +59,13 @@ class JoinTokens {
   StageWord next_;
 };
 
-StatusOr<WordPair> take_pair(JoinTokens* tokens, const char* expected) {
-  WordPair pair;
-  for (StageWord& word : pair) {
+StatusOr<JoinArguments::Pair> take_pair(JoinTokens* tokens, const char* expected) {
+  JoinArguments::Pair pair;
+  for (OwnedWord& word : pair) {
     word = tokens->take();
     if (word.text.empty() || word.text == "," || word.text == "=")
       return expression_error(word.begin, std::string("expected ") + expected, kJoinUsage);
-    if (&word == &pair[0] && !tokens->take("=")) return WordPair{word, word};
+    if (&word == &pair[0] && !tokens->take("=")) return JoinArguments::Pair{word, word};
   }
   return pair;
 }
@@ -80,7 +82,7 @@ StatusOr<std::string> take_input_name(JoinTokens* tokens) {
 }
 
 // Reads the clause of a temporal join, and then the options that follow the keys or the times of any join.
-Status take_as_of_and_options(JoinTokens* tokens, JoinWords* words) {
+Status take_as_of_and_options(JoinTokens* tokens, JoinArguments* words) {
   words->as_of = tokens->take("asof") ? AsOf::kTime : tokens->take("before") ? AsOf::kBefore : AsOf::kNo;
   if (words->as_of == AsOf::kTime && tokens->take("now")) words->as_of = AsOf::kNow;
   if (has_versions(words->as_of)) {
@@ -100,14 +102,13 @@ Status take_as_of_and_options(JoinTokens* tokens, JoinWords* words) {
   }
   return Ok();
 }
-}  // namespace
 
-StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second) {
-  RS_CHECK(second.begin <= second.end && second.end <= text->size(), "the second input is part of the stage");
-  text->replace(second.begin, second.end - second.begin, second.end - second.begin, ' ');
-  RS_ASSIGN_OR_RETURN(options, cut_time_options(text));
-  JoinWords words{.options = options};
-  JoinTokens tokens(*text, 0);
+StatusOr<JoinArguments> parse_join_words(std::string text, SecondInputSpan second) {
+  RS_CHECK(second.begin <= second.end && second.end <= text.size(), "the second input is part of the stage");
+  text.replace(second.begin, second.end - second.begin, second.end - second.begin, ' ');
+  RS_ASSIGN_OR_RETURN(options, cut_time_options(&text));
+  JoinArguments words{.name = std::nullopt, .options = options};
+  JoinTokens tokens(text, 0);
   if (tokens.peek().begin < second.begin) words.type = join_type_of(tokens.take().text).value_or(JoinType::kInner);
   if (tokens.take("as")) {
     RS_ASSIGN_OR_RETURN(name, take_input_name(&tokens));
@@ -124,7 +125,7 @@ StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second) 
       return expression_error(
           condition.begin, "expected a condition in parentheses",
           "put a space after `where`, and the whole condition in one pair: where (a < b and c > 0)");
-    RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(std::string(condition.begin, ' ').append(condition.text)));
+    RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(condition.at_its_offset()));
     words.condition = std::move(tree);
   }
   if (tokens.take("store")) {
@@ -148,29 +149,12 @@ StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second) 
                             kJoinUsage);
   return words;
 }
+}  // namespace
+}  // namespace joins
 
-StatusOr<JoinWords> join_words_of(const Operands& operands) {
-  RS_RETURN_IF_ERROR(check_span(
-      std::max({operands.within_micros, operands.delay_micros, operands.idle_micros, operands.expiry_micros})));
-  JoinWords words{.type = operands.join_type,
-                  .name = kCompiledInputName,
-                  .within_micros = operands.within_micros,
-                  .options = {operands.delay_micros, operands.idle_micros},
-                  .stores_right = operands.stores_right,
-                  .as_of = operands.as_of,
-                  .deletes = operands.deletes,
-                  .takes_any_order = operands.takes_any_order,
-                  .expiry_micros = operands.expiry_micros};
-  const auto column = [&](size_t index) {
-    return StageWord{operands.items.at(index).value.text, operands.items[index].begin};
-  };
-  for (size_t i = 0; i + 1 < operands.items.size(); i += 2) words.keys.push_back({column(i), column(i + 1)});
-  const bool has_odd_item = operands.items.size() % 2 == 1;
-  if (has_odd_item && has_versions(words.as_of)) words.ends = column(operands.items.size() - 1);
-  if (has_odd_item && !words.ends) words.condition = operands.items.back().value;
-  if (!words.within_micros && !has_versions(words.as_of)) return words;
-  words.time = words.keys.back();
-  words.keys.pop_back();
-  return words;
+StatusOr<JoinArguments> parse_join(const VerbCall& call, const RowScope&) {
+  if (call.context.second_rows == nullptr)
+    return wrong_use("join", "expected a second input", "join json:views.jsonl on ad within 10m of time");
+  return joins::parse_join_words(std::string(call.arguments), call.second);
 }
-}  // namespace rs::joins
+}  // namespace rs

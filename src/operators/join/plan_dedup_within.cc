@@ -36,14 +36,11 @@ Status cut_keep_option(std::string* text) {
 
 Status add_dedup_keys(std::string_view text, RowBuilder* rows, DedupWithinSpec* spec) {
   for (const RowColumn& key : rows->take_keys()) spec->keys.push_back(key.slot);
-  if (!next_stage_word(text, 0).text.empty()) {
-    RS_ASSIGN_OR_RETURN(items, rows::parse_list(text));
-    for (const rows::ListItem& item : items) {
-      if (item.name || item.descending)
-        return rows::expression_error(item.begin, "expected a column", kDedupWithinUsage);
-      RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, text));
-      spec->keys.push_back(column.slot);
-    }
+  RS_ASSIGN_OR_RETURN(list, parse_list_arguments({.argv = {}, .arguments = text}, *rows));
+  for (const rows::ListItem& item : list.items) {
+    if (item.name || item.descending) return rows::expression_error(item.begin, "expected a column", kDedupWithinUsage);
+    RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, text));
+    spec->keys.push_back(column.slot);
   }
   if (spec->keys.empty()) spec->keys.push_back(rows->line());
   return Ok();
@@ -58,7 +55,7 @@ void mark_dedup_time(const StageWord& time, RowBuilder* rows) {
 
 bool has_within_clause(std::string_view arguments) { return find_within(arguments).has_value(); }
 
-StatusOr<VerbPtr> plan_dedup_within(const VerbCall& call, RowBuilder* rows) {
+StatusOr<PlannedVerb> plan_dedup_within(const VerbCall& call, RowBuilder* rows) {
   if (rows->weight())
     return weighted::refuse_changes("`dedup` with `within`", "it forgets rows that may yet be deleted",
                                     "remove `within`");
@@ -74,18 +71,17 @@ StatusOr<VerbPtr> plan_dedup_within(const VerbCall& call, RowBuilder* rows) {
     return rows::expression_error(of.begin, "expected `of` and the column that holds the time", kDedupWithinUsage);
   if (const StageWord extra = next_stage_word(text, time.end()); !time.text.empty() && !extra.text.empty())
     return rows::expression_error(extra.begin, "expected the end of the stage", kDedupWithinUsage);
-  if (time.text.empty() && (options.delay_micros || options.idle_micros))
+  if (time.text.empty() && options.any())
     return rows::expression_error(span.begin, "delay= and idle= need event time", kDedupWithinUsage);
 
   DedupWithinSpec spec{.within_micros = micros};
   RS_RETURN_IF_ERROR(add_dedup_keys(std::string_view(text).substr(0, within->begin), rows, &spec));
   std::vector<PassedTime> passed;
-  if (time.text.empty()) {
-    use_epoch_time(rows);
-  } else {
+  std::optional<TimeUse> use = TimeUse();
+  if (!time.text.empty()) {
     RS_ASSIGN_OR_RETURN(column, compile_time(time, rows));
     passed = passed_times(column.slot, *rows);
-    const rows::EventTime step = use_event_time({.from = column.slot, .name = column.name}, options, rows);
+    const rows::EventTime step = use_event_time({.from = column.slot, .name = column.name}, options, rows, &use);
     spec.place = {step.slot, *step.partition, *step.sequence};
   }
   // Rows are held back until the watermark passes them, so what was known about other times no longer holds.
@@ -94,6 +90,6 @@ StatusOr<VerbPtr> plan_dedup_within(const VerbCall& call, RowBuilder* rows) {
   spec.program = rows->take_program(used_slots(spec));
   mark_passed_times(passed, 0, "", rows);
   mark_dedup_time(time, rows);
-  return dedup_within_verb(std::move(spec));
+  return PlannedVerb{dedup_within_verb(std::move(spec)), use};
 }
 }  // namespace rs

@@ -10,10 +10,10 @@
 #include "base/rules.h"
 #include "format/change_lines.h"
 #include "operators/join/join.h"
-#include "operators/join/join_words.h"
 #include "operators/join/later_condition.h"
 #include "operators/join/specs.h"
 #include "operators/planning/error_names.h"
+#include "operators/planning/event_time.h"
 #include "operators/planning/passed_times.h"
 #include "operators/planning/row_join.h"
 #include "operators/weighted/plan.h"
@@ -94,18 +94,18 @@ rows::Expression flagged_condition(const rows::Expression& condition, rows::Slot
 
 class JoinPlanner {
  public:
-  JoinPlanner(JoinWords words, std::string_view text, RowBuilder* left, RowBuilder* right)
-      : words_(std::move(words)),
-        text_(text),
-        rows_{left, right},
+  JoinPlanner(JoinArguments arguments, const StageContext& stage, RowBuilder* left)
+      : join_(std::move(arguments)),
+        stage_(stage),
+        rows_{left, stage.second_rows},
         window_(left->take_window()),
-        names_{kLeftInputName, words_.name.value_or(default_name(*left))} {}
+        names_{kLeftInputName, join_.name.value_or(default_name(*left))} {}
 
-  StatusOr<VerbPtr> plan() {
-    RS_RETURN_IF_ERROR(words_.as_of == AsOf::kNo ? choose_bounds() : choose_as_of());
+  StatusOr<PlannedVerb> plan() {
+    RS_RETURN_IF_ERROR(join_.as_of == AsOf::kNo ? choose_bounds() : choose_as_of());
     RS_RETURN_IF_ERROR(choose_weights());
     RS_RETURN_IF_ERROR(choose_expiry());
-    for (const WordPair& key : words_.keys) RS_RETURN_IF_ERROR(add_key(key));
+    for (const JoinArguments::Pair& key : join_.keys) RS_RETURN_IF_ERROR(add_key(key));
     for (const size_t side : {kLeftSide, kRightSide}) RS_RETURN_IF_ERROR(add_time(side));
     inputs_[kLeftSide].keeps_null_keys = emits_unmatched(spec_.type);
     const Rules& rules = *rows_[kLeftSide]->rules;
@@ -115,14 +115,13 @@ class JoinPlanner {
     const bool may_filter = rules.uses_statistics && !spec_.is_timed() && has_buckets;
     spec_.shift_micros = inputs_[kLeftSide].shift_micros = moves_[kLeftSide] - moves_[kRightSide];
     if (std::abs(spec_.shift_micros) > kMaxSpanMicros)
-      return rows::expression_error(words_.within_at, "the two times are moved apart by more than ten years",
-                                    "use at most 3660d");
+      return refuse("the two times are moved apart by more than ten years", "use at most 3660d");
 
     const auto verb = std::make_shared<JoinVerb>(spec_);
-    verb->stores_right = words_.stores_right || verb->traits().awaits_table;
+    verb->stores_right = join_.stores_right || verb->traits().awaits_table;
     RowJoin join{.inputs = {input_of(kLeftSide), input_of(kRightSide)},
                  .right_name = names_[kRightSide],
-                 .is_named = words_.name.has_value(),
+                 .is_named = join_.name.has_value(),
                  .shared_keys = shared_keys_,
                  .windowed = window_.has_value(),
                  .has_weights = spec_.has_weights,
@@ -138,23 +137,25 @@ class JoinPlanner {
     RowBuilder& joined = *rows_[kLeftSide];
     rows_[kRightSide]->take_program(join.inputs[kRightSide].results);
     const std::optional<rows::Slot> flag = joined.read_join(std::move(join));
-    if (words_.condition) {
-      RS_ASSIGN_OR_RETURN(condition, rows::bind_condition(*words_.condition, text_, joined.scope()));
+    if (join_.condition) {
+      RS_ASSIGN_OR_RETURN(condition, rows::bind_condition(*join_.condition, stage_.text, joined.scope()));
       joined.add_step(rows::Filter{tests_pairs() ? flagged_condition(condition, flag.value()) : condition});
     }
     if (!emits_pairs(spec_.type)) joined.forget_right_input();
-    joined.changes.has_deletions = spec_.has_weights;
     if (!spec_.has_weights) mark_times(&joined);
-    return verb;
+    return PlannedVerb{verb, time_uses_[kLeftSide], nullptr, spec_.has_weights, time_uses_[kRightSide], right_keys_};
   }
 
  private:
   // The condition of an inner join is only a filter after it.
-  bool tests_pairs() const { return words_.condition && words_.type != JoinType::kInner; }
-  bool waits_for_right() const { return tests_pairs() || !emits_pairs(words_.type); }
+  bool tests_pairs() const { return join_.condition && join_.type != JoinType::kInner; }
+  bool waits_for_right() const { return tests_pairs() || !emits_pairs(join_.type); }
+  Status refuse(const std::string& message, const char* next) const {
+    return rows::expression_error(join_.within_at, message, next);
+  }
   std::string kind_of_join() const {
-    return words_.type == JoinType::kLeft ? "`join left` with `where`"
-                                          : "`join " + std::string(word_of(words_.type)) + "`";
+    return join_.type == JoinType::kLeft ? "`join left` with `where`"
+                                         : "`join " + std::string(word_of(join_.type)) + "`";
   }
 
   static std::string default_name(const RowBuilder& left) {
@@ -163,7 +164,7 @@ class JoinPlanner {
 
   std::array<weighted::WeightedJoinInput, 2> senders() const {
     return {{{inputs_[kLeftSide], rows_[kLeftSide]->weight()},
-             {inputs_[kRightSide], rows_[kRightSide]->weight(), true, has_versions(spec_.as_of), ends_, words_.deletes,
+             {inputs_[kRightSide], rows_[kRightSide]->weight(), true, has_versions(spec_.as_of), ends_, join_.deletes,
               deleted_at_}}};
   }
 
@@ -199,9 +200,6 @@ class JoinPlanner {
   }
 
   Status choose_bounds() {
-    const auto error = [&](const char* message, const char* next) {
-      return rows::expression_error(words_.within_at, message, next);
-    };
     if (window_ && window_->is_session())
       return rows::expression_error(0, "a join cannot follow sessions", "use a fixed window, or `within`");
     if (window_ && window_->row_count > 0)
@@ -217,62 +215,57 @@ class JoinPlanner {
       return rows::expression_error(0,
                                     absl::StrCat("a joined row can be in at most ", kMaxWindowsOfJoinedRow, " windows"),
                                     "use a longer step after `every`, or `within`");
-    if (window_ && words_.within_micros) return error("a join takes either a window or `within`", "remove one of them");
-    if (words_.time && !words_.within_micros && !(window_ && window_->time))
-      return error("`of` needs `within`, or a window in event time", "write: within 10m of TIME");
-    if (window_ && words_.time && (*words_.time)[0].begin != (*words_.time)[1].begin)
-      return error("the window already names the time of the left input", "name only that of the right: of TIME");
-    if (waits_for_right() && window_)
-      return rows::expression_error(words_.within_at, kind_of_join() + " takes no window", "write: within 10m of TIME");
+    if (window_ && join_.within_micros) return refuse("a join takes either a window or `within`", "remove one of them");
+    if (join_.time && !join_.within_micros && !(window_ && window_->time))
+      return refuse("`of` needs `within`, or a window in event time", "write: within 10m of TIME");
+    if (window_ && join_.time && (*join_.time)[0].begin != (*join_.time)[1].begin)
+      return refuse("the window already names the time of the left input", "name only that of the right: of TIME");
+    if (waits_for_right() && window_) return refuse(kind_of_join() + " takes no window", "write: within 10m of TIME");
     if (waits_for_right() && !rows_[kLeftSide]->rules->joins_ranges)
       return rows::expression_error(0, "a job under the rules of an older version lacks " + kind_of_join(),
                                     "start a new job, on a cluster after upgrading all nodes");
-    spec_.type = words_.type;
-    spec_.within_micros = words_.within_micros;
+    spec_.type = join_.type;
+    spec_.within_micros = join_.within_micros;
     if (window_) spec_.windows = window_->fixed;
     if (window_ && window_->time)
       spec_.windows->takes_late_rows = rows_[kLeftSide]->rules->fills_open_windows && window_->fixed.overlap();
-    spec_.follows_epoch_time = window_ ? !window_->time : words_.within_micros && !words_.time;
-    const bool has_options = words_.options.delay_micros || words_.options.idle_micros;
-    if (has_options && (!spec_.is_timed() || spec_.follows_epoch_time))
-      return error("delay= and idle= need event time", "add: within 10m of TIME");
+    spec_.follows_epoch_time = window_ ? !window_->time : join_.within_micros && !join_.time;
+    if (join_.options.any() && (!spec_.is_timed() || spec_.follows_epoch_time))
+      return refuse("delay= and idle= need event time", "add: within 10m of TIME");
     return Ok();
   }
 
   Status choose_as_of() {
-    const auto error = [&](const char* message, const char* next) {
-      return rows::expression_error(words_.within_at, message, next);
-    };
-    if (window_ || words_.within_micros || words_.expiry_micros || words_.stores_right)
-      return error("a temporal join takes no window, `within`, expire= or store=", "remove that");
+    if (window_ || join_.within_micros || join_.expiry_micros || join_.stores_right)
+      return refuse("a temporal join takes no window, `within`, expire= or store=", "remove that");
     if (waits_for_right())
-      return error("a temporal join is an inner or a left join, and only an inner one takes `where`",
-                   "write `join left`, and test its result in the next stage");
-    const bool has_options = words_.options.delay_micros || words_.options.idle_micros;
-    if (has_options && words_.as_of == AsOf::kNow) return error("delay= and idle= need event time", "write: asof TIME");
-    if (words_.as_of == AsOf::kNow && rows_[kLeftSide]->weight())
+      return refuse("a temporal join is an inner or a left join, and only an inner one takes `where`",
+                    "write `join left`, and test its result in the next stage");
+    if (join_.options.any() && join_.as_of == AsOf::kNow)
+      return refuse("delay= and idle= need event time", "write: asof TIME");
+    if (join_.as_of == AsOf::kNow && rows_[kLeftSide]->weight())
       return weighted::refuse_changes("a join with the table as it is now",
                                       "a deletion could meet another row of the table than its insertion did",
                                       "use an ordinary join, whose result follows the changes of both inputs");
-    spec_.type = words_.type;
-    spec_.as_of = words_.as_of;
-    spec_.table_delay_micros = words_.options.delay_micros.value_or(kDefaultDelayMicros);
-    spec_.table_idle_micros = words_.options.idle_micros.value_or(kDefaultTableIdleMicros);
+    spec_.type = join_.type;
+    spec_.as_of = join_.as_of;
+    spec_.table_delay_micros = join_.options.delay_micros.value_or(kDefaultDelayMicros);
+    spec_.table_idle_micros = join_.options.idle_micros.value_or(kDefaultTableIdleMicros);
     return Ok();
   }
 
   // Without weights, two rows match if they arrive within the time to live, which is what `within` alone means.
   Status choose_expiry() {
-    if (!words_.expiry_micros) return Ok();
+    if (!join_.expiry_micros) return Ok();
     if (spec_.is_timed() || (emits_unmatched(spec_.type) && waits_for_right()))
-      return rows::expression_error(words_.within_at, "this join takes no expire=", "bound it with `within` alone");
+      return refuse("this join takes no expire=", "bound it with `within` alone");
     if (!spec_.has_weights) {
       if (spec_.marks_matches()) return Ok();  // Its right input ends, and it then keeps no left rows.
-      spec_.within_micros = words_.expiry_micros;
+      spec_.within_micros = join_.expiry_micros;
       spec_.follows_epoch_time = true;
       return Ok();
     }
-    spec_.expiry_micros = *words_.expiry_micros;
+    spec_.expiry_micros = *join_.expiry_micros;
     spec_.expires = {!rows_[kLeftSide]->weight(), !rows_[kRightSide]->weight()};
     return Ok();
   }
@@ -280,15 +273,14 @@ class JoinPlanner {
   // A left join needs weights even for appended rows, if a match can come after the row has been emitted without one.
   Status choose_weights() {
     if (spec_.as_of != AsOf::kNo) {
-      const bool follows_changes = rows_[kLeftSide]->weight() || rows_[kRightSide]->weight() ||
-                                   (words_.takes_any_order && rows_[kLeftSide]->changes.are_emitted);
+      const bool follows_changes =
+          rows_[kLeftSide]->weight() || rows_[kRightSide]->weight() || (join_.takes_any_order && stage_.emits_changes);
       spec_.has_weights = has_versions(spec_.as_of) && follows_changes;
-      if (!spec_.has_weights || !words_.deletes) return Ok();
+      if (!spec_.has_weights || !join_.deletes) return Ok();
       return weighted::refuse_changes("a join with deletes=", "it depends on the order of the versions", "write ends=");
     }
-    spec_.has_weights =
-        rows_[kLeftSide]->weight() || rows_[kRightSide]->weight() ||
-        (spec_.marks_matches() && !tests_pairs() && !spec_.is_timed() && rows_[kRightSide]->changes.are_emitted);
+    spec_.has_weights = rows_[kLeftSide]->weight() || rows_[kRightSide]->weight() ||
+                        (spec_.marks_matches() && !tests_pairs() && !spec_.is_timed() && stage_.second_emits_changes);
     if (spec_.has_weights && waits_for_right())
       return weighted::refuse_changes(kind_of_join(), "it decides each row only once",
                                       "write the job in SQL, whose EXISTS and LEFT JOIN also take rows that change");
@@ -300,7 +292,7 @@ class JoinPlanner {
 
   static StatusOr<RowColumn> compile_word(const StageWord& word, RowBuilder* rows) {
     if (word.text.find_first_of("(`'\"") == word.text.npos) return rows->find(std::string(word.text));
-    const std::string text = std::string(word.begin, ' ').append(word.text);  // Offsets stay those of the stage.
+    const std::string text = word.at_its_offset();
     RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(text));
     return rows->compile_item({.value = std::move(tree)}, text);
   }
@@ -321,14 +313,14 @@ class JoinPlanner {
                              placed->offset);
   }
 
-  Status add_key(const WordPair& key) {
+  Status add_key(const JoinArguments::Pair& key) {
     std::array<std::string, 2> names;
     for (const size_t side : {kLeftSide, kRightSide}) {
       RS_ASSIGN_OR_RETURN(column, compile(side, key[side]));
       inputs_[side].keys.push_back(column.slot);
       names[side] = column.name;
-      rows_[kLeftSide]->changes.join_keys[side].push_back(column.name);
     }
+    right_keys_.push_back(names[kRightSide]);
     if (names[kLeftSide] == names[kRightSide]) shared_keys_.push_back(names[kLeftSide]);
     absl::StrAppend(&key_names_, " ", names[kLeftSide], "=", names[kRightSide]);
     return Ok();
@@ -343,39 +335,37 @@ class JoinPlanner {
 
   StatusOr<RowColumn> time_of(size_t side) {
     const size_t used = used_[side].size();
-    const bool is_of_window = window_ && (side == kLeftSide || !words_.time);
+    const bool is_of_window = window_ && (side == kLeftSide || !join_.time);
     const std::string text = is_of_window ? time_of_window(*rows_[side]) : "";
-    StatusOr<RowColumn> column = compile(side, is_of_window ? StageWord{text} : (*words_.time)[side]);
+    StatusOr<RowColumn> column = compile(side, is_of_window ? StageWord{text} : StageWord((*join_.time)[side]));
     if (column.ok() && used_[side].size() > used) time_names_[side] = column->name;
     if (column.ok() || !is_of_window) return column;
-    return rows::expression_error(words_.within_at, "the second input has no `" + window_->time_text + "`",
-                                  "name its time at the end of the stage: of COLUMN");
+    return refuse("the second input has no `" + window_->time_text + "`",
+                  "name its time at the end of the stage: of COLUMN");
   }
 
   Status add_time(size_t side) {
     inputs_[side].is_timed = spec_.is_timed() || has_versions(spec_.as_of);
-    if (spec_.follows_epoch_time) use_epoch_time(rows_[side]);
+    if (spec_.follows_epoch_time) time_uses_[side] = TimeUse();
     if (spec_.follows_epoch_time || !inputs_[side].is_timed) return Ok();
     const bool is_table = spec_.as_of != AsOf::kNo && side == kRightSide;
-    if (is_table && words_.ends) {
-      RS_ASSIGN_OR_RETURN(ends, compile(side, *words_.ends));
-      ends_ =
-          rows_[side]->compute(rows::call_expression("cast_boolean", {rows::column_expression(ends.slot, ends.name)}));
-      if (words_.deletes) add_deletion_time(rows_[side]);
+    if (is_table && join_.ends) {
+      RS_ASSIGN_OR_RETURN(ends, compile(side, *join_.ends));
+      ends_ = rows_[side]->apply("cast_boolean", ends);
+      if (join_.deletes) add_deletion_time(rows_[side]);
     }
     // A stage between the window and the join may have dropped or replaced the column.
     StatusOr<RowColumn> column =
         window_ && side == kLeftSide ? RowColumn{.name = window_->time_text, .slot = *window_->time} : time_of(side);
     if (!column.ok()) return column.status();
     if (is_table && !spec_.has_weights && lag_of_time(column->slot, *rows_[side]))
-      return rows::expression_error(words_.within_at, "the versions of a temporal join cannot wait for a watermark",
-                                    "add late=update, so that the result follows them whenever they come");
+      return refuse("the versions of a temporal join cannot wait for a watermark",
+                    "add late=update, so that the result follows them whenever they come");
     if (spec_.has_weights || is_table) {
-      inputs_[side].time = rows_[side]->compute(
-          rows::call_expression("cast_time", {rows::column_expression(column->slot, column->name)}));
+      inputs_[side].time = rows_[side]->apply("cast_time", *column);
       return Ok();
     }
-    TimeOptions options = words_.options;
+    TimeOptions options = join_.options;
     if (window_ && !options.delay_micros) options.delay_micros = window_->options.delay_micros;
     if (window_ && !options.idle_micros) options.idle_micros = window_->options.idle_micros;
     if (spec_.as_of != AsOf::kNo) {
@@ -387,15 +377,14 @@ class JoinPlanner {
     }
     std::ranges::move(passed_times(column->slot, *rows_[side]), std::back_inserter(passed_[side]));
     const rows::EventTime step{.from = column->slot, .name = column->name, .windows = spec_.windows};
-    inputs_[side].time = use_event_time(step, options, rows_[side]).slot;
+    inputs_[side].time = use_event_time(step, options, rows_[side], &time_uses_[side]).slot;
     return Ok();
   }
 
   void add_deletion_time(RowBuilder* table) {
     const auto column = std::ranges::find(table->columns(), kDeletionTimeColumn, &RowColumn::name);
     if (column == table->columns().end() || !table->rules->ends_versions_at_deletion) return;
-    deleted_at_ =
-        table->compute(rows::call_expression("cast_time", {rows::column_expression(column->slot, column->name)}));
+    deleted_at_ = table->apply("cast_time", *column);
   }
 
   // The clocks follow the times as the input has them. On a moved time, an idle input would take the watermark of the
@@ -456,15 +445,16 @@ class JoinPlanner {
     }
   }
 
-  const JoinWords words_;
-  const std::string_view text_;  // The arguments of the stage.
+  const JoinArguments join_;
+  const StageContext stage_;
   const std::array<RowBuilder*, 2> rows_;
   const std::optional<PendingWindow> window_;
   const std::array<std::string, 2> names_;
   JoinSpec spec_;
   std::array<JoinInputSpec, 2> inputs_;
   std::array<std::vector<std::string>, 2> used_;
-  std::vector<std::string> shared_keys_;
+  std::vector<std::string> shared_keys_, right_keys_;
+  std::array<std::optional<TimeUse>, 2> time_uses_;
   std::array<std::optional<std::string>, 2> time_names_;  // Of the times that are columns.
   std::array<int64_t, 2> moves_ = {};                     // What the user has added to each of the two times.
   std::array<std::vector<PassedTime>, 2> passed_;
@@ -480,11 +470,10 @@ const JoinVerb& planned_join(const Verb& verb) {
 }  // namespace
 }  // namespace joins
 
-StatusOr<VerbPtr> plan_join(const VerbCall& call, SecondInputSpan second, RowBuilder* left, RowBuilder* right) {
-  std::string text(call.arguments);
-  RS_ASSIGN_OR_RETURN(
-      words, call.operands != nullptr ? joins::join_words_of(*call.operands) : joins::parse_join_words(&text, second));
-  return joins::JoinPlanner(std::move(words), call.arguments, left, right).plan();
+StatusOr<PlannedVerb> plan_join(JoinArguments join, const StageContext& stage, RowBuilder* rows) {
+  RS_RETURN_IF_ERROR(check_span(
+      std::max({join.within_micros, join.options.delay_micros, join.options.idle_micros, join.expiry_micros})));
+  return joins::JoinPlanner(std::move(join), stage, rows).plan();
 }
 
 JoinFacts join_facts(const Verb& join) {

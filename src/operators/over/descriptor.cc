@@ -3,7 +3,6 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
-#include "operators/operands.h"
 #include "operators/over/operators.h"
 #include "operators/over/over.h"
 #include "operators/planning/event_time.h"
@@ -32,15 +31,13 @@ bool has_bare_word(std::string_view text, Matches matches) {
   return false;
 }
 
-StatusOr<VerbPtr> plan_on_finite_input(const VerbCall& call, RowBuilder* rows) { return plan_over(call, false, rows); }
-
 const VerbDescriptor* over_descriptor() {
   // Never destroyed, like the other descriptors.
   static const auto* const kOver = new VerbDescriptor{.name = "set",
                                                       .type = VerbType::kOver,
                                                       .example = {"set", "n = row_number()"},
                                                       .traits = over::OverSpec::kTraits,
-                                                      .plan_rows = plan_on_finite_input,
+                                                      .plan_rows = parse_then_plan<parse_over, plan_over>,
                                                       .reads_text = true,
                                                       .yields_to_program = true};
   return kOver;
@@ -56,11 +53,12 @@ const VerbDescriptor* over_verb_of(VerbWords argv) {
 }
 
 const VerbDescriptor* over_verb_of(const Operands& operands) {
-  return !operands.items.empty() && rows::clauses_of(operands.items[0].value).has_over ? over_descriptor() : nullptr;
+  return std::holds_alternative<OverArguments>(operands) ? over_descriptor() : nullptr;
 }
 
 bool has_window_order(const VerbCall& call) {
-  if (call.operands != nullptr) return !rows::clauses_of(call.operands->items.at(0).value).order.empty();
+  if (const auto* over = std::get_if<OverArguments>(call.operands))
+    return !rows::clauses_of(over->items.at(0).value).order.empty();
   return has_bare_word(call.arguments, [](const std::string& word, std::string_view rest) {
     return word == "order" && absl::AsciiStrToLower(std::string(rest.substr(0, 2))) == "by";
   });

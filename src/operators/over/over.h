@@ -14,6 +14,6 @@ bool has_window_order(const VerbCall& call);                   // One of its cal
 // or nothing. The text is that of a stage or of a whole job.
 std::string inferred_event_time(std::string_view text);
 
-// With `is_live`, it refuses whatever would need the end of the input.
-StatusOr<VerbPtr> plan_over(const VerbCall& call, bool is_live, RowBuilder* rows);
+StatusOr<OverArguments> parse_over(const VerbCall& call, const RowScope& rows);
+StatusOr<PlannedVerb> plan_over(OverArguments arguments, const StageContext& stage, RowBuilder* rows);
 }  // namespace rs

@@ -11,7 +11,6 @@
 #include "base/error.h"
 #include "base/rules.h"
 #include "operators/aggregate/stats/plan.h"
-#include "operators/operands.h"
 #include "operators/over/operators.h"
 #include "operators/over/over.h"
 #include "operators/over/plan_call.h"
@@ -63,13 +62,12 @@ const char* why_not_live(const WindowCall& call, bool has_order) {
 
 class OverPlanner {
  public:
-  OverPlanner(std::string_view text, bool is_live, RowBuilder* rows)
-      : text_(text), is_live_(is_live), rows_(*rows), call_planner_(text, rows, &spec_) {}
+  OverPlanner(OverArguments over, const StageContext& stage, RowBuilder* rows)
+      : over_(std::move(over)), stage_(stage), rows_(*rows), call_planner_(stage.text, rows, &spec_) {}
 
-  StatusOr<VerbPtr> plan(const Operands* operands) {
-    RS_ASSIGN_OR_RETURN(items, operands != nullptr ? take_items(*operands) : read_items());
+  StatusOr<PlannedVerb> plan() {
+    std::vector<rows::ListItem>& items = over_.items;
     RS_RETURN_IF_ERROR(check_items(items));
-    is_sql_ = operands != nullptr;
     auto item = items.begin();
     for (; item != items.end() && !has_window_call(item->value); ++item) RS_RETURN_IF_ERROR(assign_before(*item));
     const std::span<rows::ListItem> later(item, items.end());
@@ -83,40 +81,20 @@ class OverPlanner {
     RS_RETURN_IF_ERROR(plan_order());
     end_program();
     for (const rows::ListItem& each : later) RS_RETURN_IF_ERROR(assign_after(each));
-    if (!has_weights_) return over_verb(std::move(spec_));
-    rows_.changes.has_deletions = true;
-    return weighted::weighted_verb(weighted::WeightedOver{std::move(spec_), weight_});
+    if (!has_weights_) return PlannedVerb{over_verb(std::move(spec_)), time_use_};
+    return PlannedVerb{.verb = weighted::weighted_verb(weighted::WeightedOver{std::move(spec_), weight_}),
+                       .has_deletions = true};
   }
 
  private:
-  std::string typed(const Syntax& tree) const { return std::string(text_.substr(tree.begin, tree.end - tree.begin)); }
-
-  StatusOr<std::vector<rows::ListItem>> read_items() {
-    size_t end = 0;
-    RS_ASSIGN_OR_RETURN(items, rows::parse_list(text_, &end));
-    std::string rest = std::string(end, ' ').append(text_.substr(end));
-    RS_ASSIGN_OR_RETURN(options, cut_time_options(&rest));
-    options_ = options;
-    options_at_ = end;
-    StageWord extra = next_stage_word(rest, 0);
-    takes_any_order_ = extra.text == "late=update";
-    if (takes_any_order_) extra = next_stage_word(rest, extra.end());
-    if (!extra.text.empty())
-      return expression_error(extra.begin, "expected a comma, delay=, idle=, late=update or the end of the stage",
-                              "write: set previous = lag(x) over (order by time)");
-    return std::move(items);
-  }
-
-  StatusOr<std::vector<rows::ListItem>> take_items(const Operands& operands) {
-    RS_RETURN_IF_ERROR(check_span(operands.delay_micros));
-    options_ = {operands.delay_micros, operands.idle_micros};
-    takes_any_order_ = operands.takes_any_order;
-    return operands.items;
+  std::string typed(const Syntax& tree) const {
+    return std::string(stage_.text.substr(tree.begin, tree.end - tree.begin));
   }
 
   Status check_items(const std::vector<rows::ListItem>& items) const {
-    if (takes_any_order_ && (has_time_options() || !rows_.rules->has_weights))
-      return expression_error(options_at_,
+    RS_RETURN_IF_ERROR(check_span(over_.options.delay_micros));
+    if (over_.takes_any_order && (over_.options.any() || !rows_.rules->has_weights))
+      return expression_error(over_.options_at.value_or(0),
                               "late=update takes neither delay= nor idle=, and needs a job of this version",
                               "remove those options, and start a new job");
     RS_RETURN_IF_ERROR(refuse_directions(items));
@@ -128,7 +106,7 @@ class OverPlanner {
   }
 
   Status assign_before(const rows::ListItem& item) {
-    RS_ASSIGN_OR_RETURN(column, rows_.compile_item(item, text_));
+    RS_ASSIGN_OR_RETURN(column, rows_.compile_item(item, stage_.text));
     if (std::ranges::count(rows_.keys(), column.name, &RowColumn::name) > 0)
       return expression_error(item.begin, "`" + column.name + "` is already the key, so it cannot change here",
                               "compute it before `by`");
@@ -190,7 +168,7 @@ class OverPlanner {
     }
     keys_ = rows_.take_keys();
     for (const Syntax& key : window_.partition) {
-      RS_ASSIGN_OR_RETURN(column, rows_.compile(key, text_));
+      RS_ASSIGN_OR_RETURN(column, rows_.compile(key, stage_.text));
       keys_.push_back(std::move(column));
     }
     spec_.keys = stats::slots_of(keys_);
@@ -206,13 +184,14 @@ class OverPlanner {
   }
 
   Status without_event_time(const Syntax& tree, const std::string& why) {
-    if (rows_.changes.are_emitted && !has_time_options()) return use_weights();
-    const std::string next = is_live_ && !rows_.changes.are_emitted
+    if (stage_.emits_changes && !over_.options.any()) return use_weights();
+    const std::string next = stage_.lacks_end && !stage_.emits_changes
                                  ? "order by a time ascending, with a frame that ends; or partition the results of "
                                    "a window by window_end; or read finite input"
-                             : is_live_ ? "remove delay= and idle=, so that the stage corrects its results"
-                                        : "remove delay=, so that the stage waits for the end of its input";
-    const char* const what = is_live_ ? "` cannot run on live input, because " : "` cannot take delay=, because ";
+                             : stage_.lacks_end ? "remove delay= and idle=, so that the stage corrects its results"
+                                                : "remove delay=, so that the stage waits for the end of its input";
+    const char* const what =
+        stage_.lacks_end ? "` cannot run on live input, because " : "` cannot take delay=, because ";
     return rows::with_offset(
         make_error(ErrorId::kNeedsRetractions, absl::StrCat("`", typed(tree), what, why), {{"next", next}}),
         tree.begin);
@@ -224,17 +203,18 @@ class OverPlanner {
         std::ranges::find_if(keys_, [this](const RowColumn& key) { return rows_.is_window_bound(key.slot); });
     // The results of an aggregate or a join come in no defined order.
     spec_.ties_follow_input = !has_order || (!rows_.facts.aggregated && rows_.joins() == 0);
-    if (rows_.weight() || (takes_any_order_ && rows_.changes.are_emitted)) return use_weights();
-    if (bound != keys_.end() && (is_live_ || options_.delay_micros)) {
+    if (rows_.weight() || (over_.takes_any_order && stage_.emits_changes)) return use_weights();
+    if (bound != keys_.end() && (stage_.lacks_end || over_.options.delay_micros)) {
       spec_.mode = Mode::kEachEpoch;
       choose_window_time(*bound);
       return Ok();
     }
-    if (!has_order && (options_.delay_micros || options_.idle_micros))
-      return expression_error(options_at_, "delay= and idle= need event time", "write: over (order by time)");
-    if (!is_live_ && !options_.delay_micros) {
+    if (!has_order && over_.options.any())
+      return expression_error(over_.options_at.value_or(0), "delay= and idle= need event time",
+                              "write: over (order by time)");
+    if (!stage_.lacks_end && !over_.options.delay_micros) {
       spec_.mode = !has_order && std::ranges::all_of(spec_.calls, is_immediate) ? Mode::kArrival : Mode::kSorted;
-      return spec_.sorts() && rows_.changes.are_emitted ? use_weights() : Ok();
+      return spec_.sorts() && stage_.emits_changes ? use_weights() : Ok();
     }
     for (size_t i = 0; i < trees_.size(); ++i)
       if (const char* const why = why_not_live(spec_.calls[i], has_order)) return without_event_time(trees_[i], why);
@@ -250,15 +230,13 @@ class OverPlanner {
       if (rows_.is_window_bound(column.slot) && rows_.lag_of(column.slot) == kWithinWindow) time_ = column;
   }
 
-  bool has_time_options() const { return options_.delay_micros || options_.idle_micros; }
-
   Status choose_time(const rows::OrderKey& key) {
     if (key.descending)
       return without_event_time(trees_[0], "in a descending order each new row would change earlier results");
-    RS_ASSIGN_OR_RETURN(column, rows_.compile(*key.value, text_));
+    RS_ASSIGN_OR_RETURN(column, rows_.compile(*key.value, stage_.text));
     const rows::Type type = column.type.value_or(rows::Type::kTime);
     if (type == rows::Type::kBoolean || type == rows::Type::kDuration || type == rows::Type::kNull ||
-        (stats::is_numeric(type) && !has_time_options() && !lag_of_time(column.slot, rows_)))
+        (stats::is_numeric(type) && !over_.options.any() && !lag_of_time(column.slot, rows_)))
       return without_event_time(trees_[0], "`" + column.name + "` is not a time; if it is a Unix time, add delay=5s");
     time_ = std::move(column);
     return Ok();
@@ -267,7 +245,7 @@ class OverPlanner {
   Status plan_order() {
     std::optional<RowColumn> first;
     for (const rows::OrderKey& key : window_.order) {
-      RS_ASSIGN_OR_RETURN(column, rows_.compile(*key.value, text_));
+      RS_ASSIGN_OR_RETURN(column, rows_.compile(*key.value, stage_.text));
       const bool is_event_time = !first && spec_.mode == Mode::kEventTime;
       rows::Slot slot = column.slot;
       if (range_unit_ == Bound::Unit::kNumber) {
@@ -301,12 +279,13 @@ class OverPlanner {
   }
 
   void follow_time(const RowColumn& time) {
-    const bool is_confirmed = has_time_options() || rows_.lag_of(time.slot) || time.type == rows::Type::kTime;
-    const rows::EventTime step = use_event_time({.from = time.slot, .name = time.name}, options_, &rows_);
+    const bool is_confirmed = over_.options.any() || rows_.lag_of(time.slot) || time.type == rows::Type::kTime;
+    const rows::EventTime step =
+        use_event_time({.from = time.slot, .name = time.name}, over_.options, &rows_, &time_use_);
     spec_.time = {step.slot, step.partition.value(), step.sequence.value(),
                   is_confirmed ? std::nullopt : std::optional(time.slot)};
     if (spec_.mode != Mode::kEventTime) return;
-    if (!is_confirmed && !is_sql_) note_ranking_by_time(time.name);
+    if (!is_confirmed && over_.options_at) note_ranking_by_time(time.name);
     spec_.order.at(0).slot = step.slot;
     passed_ = passed_times(time.slot, rows_);
     if (rows_.rules->holds_watermarks && !wait_micros(spec_)) spec_.held_time = call_planner_.input_of(step.slot);
@@ -315,11 +294,11 @@ class OverPlanner {
   // What is known about the times in the rows still holds if they leave in the epoch in which they came (T7).
   void update_time_marks() {
     if (spec_.mode == Mode::kArrival && wait_micros(spec_)) return;
-    const RowBuilder before = rows_;
+    const RowProperties before = rows_;
     rows_.forget_time_marks();
     if (spec_.mode != Mode::kEachEpoch) return;
     if (const std::optional<rows::Slot> window = before.inherited_window()) rows_.set_window_bound(*window);
-    for (const RowColumn& column : before.columns()) {
+    for (const RowColumn& column : rows_.columns()) {
       if (!before.is_window_bound(column.slot)) continue;
       rows_.set_window_bound(column.slot);
       if (time_ && (column.slot == time_->slot || before.lag_of(column.slot) == 0)) rows_.set_lag(column.slot, 0);
@@ -352,7 +331,7 @@ class OverPlanner {
     if (lag) mark_passed_times(passed_, *lag, "", &rows_);
     if (window_.order[0].value->kind != Syntax::Kind::kColumn) return;
     // A member of a record is read anew after the shuffle, so its lag is set by its name.
-    const StatusOr<RowColumn> time = rows_.compile(*window_.order[0].value, text_);
+    const StatusOr<RowColumn> time = rows_.compile(*window_.order[0].value, stage_.text);
     if (lag && time.ok()) rows_.set_lag(time->slot, *lag);
   }
 
@@ -371,7 +350,7 @@ class OverPlanner {
         const RowColumn* const found = result_of(tree);
         return found != nullptr ? rows::BoundColumn{found->slot, found->type} : plain(tree);
       };
-      RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(item.value, text_, scope));
+      RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(item.value, stage_.text, scope));
       column.slot = rows_.compute(std::move(bound.expression));
       column.type = bound.type;
     }
@@ -380,15 +359,12 @@ class OverPlanner {
     return Ok();
   }
 
-  const std::string_view text_;
-  const bool is_live_;
+  OverArguments over_;
+  const StageContext stage_;
   RowBuilder& rows_;
   OverSpec spec_;
   CallPlanner call_planner_;
-  TimeOptions options_;
-  size_t options_at_ = 0;
-  bool is_sql_ = false;
-  bool takes_any_order_ = false;  // The stage has late=update.
+  std::optional<TimeUse> time_use_;
   bool has_weights_ = false;
   weighted::WeightSlot weight_;        // Of the input.
   std::vector<std::string> assigned_;  // The columns that are set after the window.
@@ -403,10 +379,24 @@ class OverPlanner {
 }  // namespace
 }  // namespace over
 
-StatusOr<VerbPtr> plan_over(const VerbCall& call, bool is_live, RowBuilder* rows) {
+StatusOr<OverArguments> parse_over(const VerbCall& call, const RowScope&) {
+  size_t end = 0;
+  RS_ASSIGN_OR_RETURN(items, rows::parse_list(call.arguments, &end));
+  std::string rest = StageWord{call.arguments.substr(end), end}.at_its_offset();
+  RS_ASSIGN_OR_RETURN(options, cut_time_options(&rest));
+  StageWord extra = next_stage_word(rest, 0);
+  const bool takes_any_order = extra.text == "late=update";
+  if (takes_any_order) extra = next_stage_word(rest, extra.end());
+  if (!extra.text.empty())
+    return rows::expression_error(extra.begin, "expected a comma, delay=, idle=, late=update or the end of the stage",
+                                  "write: set previous = lag(x) over (order by time)");
+  return OverArguments{std::move(items), options, takes_any_order, end};
+}
+
+StatusOr<PlannedVerb> plan_over(OverArguments arguments, const StageContext& stage, RowBuilder* rows) {
   if (!rows->rules->has_window_functions)
     return rows::expression_error(0, "a job under the rules of an older version has no window functions",
                                   "upgrade all nodes and start a new job");
-  return over::OverPlanner(call.arguments, is_live, rows).plan(call.operands);
+  return over::OverPlanner(std::move(arguments), stage, rows).plan();
 }
 }  // namespace rs

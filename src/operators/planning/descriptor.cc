@@ -3,7 +3,6 @@
 
 #include "base/check.h"
 #include "operators/descriptor.h"
-#include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/planning/parse_verb.h"
 #include "operators/planning/row_builder.h"
@@ -20,41 +19,40 @@ Status check_not_key(const RowColumn& column, const rows::ListItem& item, const 
 }
 
 // Each assignment sees those before it.
-StatusOr<VerbPtr> plan_set(const VerbCall& call, RowBuilder* rows) {
-  if (call.arguments.empty()) return wrong_use("set", "expected NAME = EXPRESSION", "set seconds = ms / 1000");
-  RS_ASSIGN_OR_RETURN(items, items_of(call));
-  RS_RETURN_IF_ERROR(refuse_directions(items));
-  for (const rows::ListItem& item : items) {
+Status plan_set(const ListArguments& list, const StageContext& stage, RowBuilder* rows) {
+  if (list.items.empty()) return wrong_use("set", "expected NAME = EXPRESSION", "set seconds = ms / 1000");
+  RS_RETURN_IF_ERROR(refuse_directions(list.items));
+  for (const rows::ListItem& item : list.items) {
     if (!item.name)
       return rows::expression_error(item.begin, "this expression has no column to go into",
                                     "write NAME = EXPRESSION, as in set seconds = ms / 1000");
-    RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, call.arguments));
+    RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, stage.text));
     RS_RETURN_IF_ERROR(check_not_key(column, item, *rows));
     rows->set(column);
   }
-  return VerbPtr();
+  return Ok();
 }
 
-StatusOr<VerbPtr> plan_unnest(const VerbCall& call, RowBuilder* rows) {
-  if (call.arguments.empty()) return wrong_use("unnest", "expected a column that holds an array", "unnest tags");
-  RS_ASSIGN_OR_RETURN(items, items_of(call));
-  RS_RETURN_IF_ERROR(refuse_directions(items));
-  if (items.size() > 1)
-    return rows::expression_error(items[1].begin, "`unnest` takes one array", "use one `unnest` stage for each array");
-  const rows::ListItem& item = items.front();
+Status plan_unnest(const ListArguments& list, const StageContext& stage, RowBuilder* rows) {
+  if (list.items.empty()) return wrong_use("unnest", "expected a column that holds an array", "unnest tags");
+  RS_RETURN_IF_ERROR(refuse_directions(list.items));
+  if (list.items.size() > 1)
+    return rows::expression_error(list.items[1].begin, "`unnest` takes one array",
+                                  "use one `unnest` stage for each array");
+  const rows::ListItem& item = list.items.front();
   if (!item.name && item.value.kind != rows::Syntax::Kind::kColumn && item.value.kind != rows::Syntax::Kind::kLiteral)
     return rows::expression_error(item.begin, "the elements need a column to go into",
-                                  "unnest item = " + std::string(call.arguments));
+                                  "unnest item = " + std::string(stage.text));
   if (rows->unnests() == rows::kMaxUnnests)
     return wrong_use("unnest", "at most " + std::to_string(rows::kMaxUnnests) + " arrays can be unnested in a row",
                      "unnest tags");
-  RS_ASSIGN_OR_RETURN(array, rows->compile_item(item, call.arguments));
+  RS_ASSIGN_OR_RETURN(array, rows->compile_item(item, stage.text));
   RS_RETURN_IF_ERROR(check_not_key(array, item, *rows));
   const RowColumn element{.name = array.name, .slot = rows->new_slot(), .declared = declared_element(array.declared)};
-  const std::string typed(call.arguments.substr(item.value.begin, item.value.end - item.value.begin));
+  const std::string typed(stage.text.substr(item.value.begin, item.value.end - item.value.begin));
   rows->add_step(rows::Unnest{.array = array.slot, .name = typed, .slot = element.slot});
   rows->set(element);
-  return VerbPtr();
+  return Ok();
 }
 }  // namespace
 
@@ -68,17 +66,15 @@ OperatorDescriptor describe_table() {
                     {.name = "set",
                      .type = VerbType::kProject,
                      .example = {"set", "c = length(line)"},
-                     .plan_rows = plan_set,
+                     .plan_rows = parse_then_plan<parse_list_arguments, plan_set>,
                      .reads_text = true,
-                     .yields_to_program = true,
-                     .takes_operands = true},
+                     .yields_to_program = true},
                     {.name = "unnest",
                      .type = VerbType::kUnnest,
                      .example = {"unnest", "c = string_split(line, \" \")"},
-                     .plan_rows = plan_unnest,
+                     .plan_rows = parse_then_plan<parse_list_arguments, plan_unnest>,
                      .reads_text = true,
-                     .yields_to_program = true,
-                     .takes_operands = true}},
+                     .yields_to_program = true}},
           .help = {{"parse FORMAT",
                     "turns lines into rows: json, logfmt, combined, syslog,\ncsv A,B, regex RE or grok PATTERN; `from "
                     "COLUMN` parses\none column"},

@@ -78,13 +78,17 @@ StatusOr<TimeOptions> cut_time_options(std::string* text) {
   return options;
 }
 
-StatusOr<RowColumn> compile_time(const StageWord& word, RowBuilder* rows) {
+StatusOr<rows::ListItem> parse_time_word(const StageWord& word) {
   if (word.text.empty())
     return rows::expression_error(word.begin, "expected the column that holds the time",
                                   "name a column, or put an expression in parentheses");
-  const std::string text = std::string(word.begin, ' ').append(word.text);  // Offsets stay those of the stage.
-  RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(text));
-  return compile_time({.value = std::move(tree)}, text, rows);
+  RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(word.at_its_offset()));
+  return rows::ListItem{std::move(tree)};
+}
+
+StatusOr<RowColumn> compile_time(const StageWord& word, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(time, parse_time_word(word));
+  return compile_time(time, word.at_its_offset(), rows);
 }
 
 StatusOr<RowColumn> compile_time(const rows::ListItem& time, std::string_view text, RowBuilder* rows) {
@@ -95,7 +99,8 @@ StatusOr<RowColumn> compile_time(const rows::ListItem& time, std::string_view te
   return std::move(column);
 }
 
-rows::EventTime use_event_time(rows::EventTime step, const TimeOptions& options, RowBuilder* rows) {
+rows::EventTime use_event_time(rows::EventTime step, const TimeOptions& options, RowBuilder* rows,
+                               std::optional<TimeUse>* use) {
   RS_CHECK(step.from < rows->slots(), "the time is a value of the current program");
   step.slot = rows->new_slot();
   step.partition = rows->new_slot();
@@ -104,9 +109,7 @@ rows::EventTime use_event_time(rows::EventTime step, const TimeOptions& options,
   rows::EventTime added = step;
   added.from = plan_read_time(step, rows);
   rows->add_step(std::move(added));
-  rows->time_use = TimeUse{.is_event_time = true, .options = options, .lag_micros = lag_of_time(step.from, *rows)};
+  *use = TimeUse{.is_event_time = true, .options = options, .lag_micros = lag_of_time(step.from, *rows)};
   return step;
 }
-
-void use_epoch_time(RowBuilder* rows) { rows->time_use = TimeUse(); }
 }  // namespace rs

@@ -7,20 +7,14 @@
 #include <string_view>
 
 #include "base/status.h"
+#include "operators/operands.h"
 #include "operators/planning/row_builder.h"
-#include "operators/planning/time_use.h"
 
 namespace rs {
 constexpr int64_t kDefaultDelayMicros = 5'000'000;
 
 constexpr int64_t kMaxSpanMicros = int64_t{3660} * 86'400 * 1'000'000;  // About ten years.
 
-// A word of a stage. Parentheses and quotes keep their content together.
-struct StageWord {
-  std::string_view text;  // Empty at the end of the stage.
-  size_t begin = 0;
-  size_t end() const { return begin + text.size(); }
-};
 StageWord next_stage_word(std::string_view text, size_t from);
 
 // Parses a duration such as 500ms, 1m or 1h30m, of at most kMaxSpanMicros. Zero is refused unless `allows_zero`.
@@ -32,17 +26,16 @@ StatusOr<int64_t> parse_time_option(const StageWord& value, bool is_delay);  // 
 // Replaces the words delay=DURATION and idle=DURATION|off in *text with spaces, and returns their values.
 StatusOr<TimeOptions> cut_time_options(std::string* text);
 
-// Compiles a TIME: a column, or any expression that is one word.
+// A TIME is a column, or any expression that is one word.
+StatusOr<rows::ListItem> parse_time_word(const StageWord& word);
 StatusOr<RowColumn> compile_time(const StageWord& word, RowBuilder* rows);
 StatusOr<RowColumn> compile_time(const rows::ListItem& time, std::string_view text, RowBuilder* rows);
 
-// Declares that the verb follows the event time in `step.from`, and adds the step to the program. The caller sets the
-// step's input and its rule for lateness; the result is the step with the slots that it writes. A verb calls this once
-// for each input, right before it packs the row and takes the program.
+// Adds the step that reads the event time in `step.from`. The caller sets the step's input and its rule for lateness;
+// the result is the step with the slots that it writes. A verb calls this once for each input, right before it packs
+// the row and takes the program, and returns *use in its PlannedVerb.
 //
 // The planner then gives the task that runs the program a clock, or holds its watermark back by the lag of that column.
-rows::EventTime use_event_time(rows::EventTime step, const TimeOptions& options, RowBuilder* rows);
-
-// Declares that the verb follows the epoch's time, so that a live job closes epochs even without input.
-void use_epoch_time(RowBuilder* rows);
+rows::EventTime use_event_time(rows::EventTime step, const TimeOptions& options, RowBuilder* rows,
+                               std::optional<TimeUse>* use);
 }  // namespace rs

@@ -52,6 +52,9 @@ class NamedColumns {
   std::multimap<std::string, size_t> places_;  // By name in lower case.
 };
 
+inline bool is_bound_column(const RowColumn& column) {
+  return column.name == "window_start" || column.name == "window_end";
+}
 bool is_within(std::string_view path, std::string_view parent);  // As user.id is within user.
 
 // Returns the names with new ones for those that occur more than once, as DuckDB gives them: a, a_1, a_2, and for blank

@@ -90,8 +90,7 @@ class ParsePlanner {
       rows->parse_line(format_, std::move(columns_));
       return Ok();
     }
-    // With blanks in place of what precedes the column, the offsets of errors count from the start of the arguments.
-    const std::string text = std::string(offset_of(words_.from), ' ') + std::string(words_.from);
+    const std::string text = StageWord{words_.from, offset_of(words_.from)}.at_its_offset();
     RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(text));
     RS_ASSIGN_OR_RETURN(from, rows->compile_item({.value = std::move(tree)}, text));
     rows->parse_column(from, format_, std::move(columns_));
@@ -205,14 +204,14 @@ class ParsePlanner {
 };
 }  // namespace
 
-StatusOr<VerbPtr> plan_parse(const VerbCall& call, RowBuilder* rows) {
+StatusOr<PlannedVerb> plan_parse(const VerbCall& call, RowBuilder* rows) {
   if (trimmed(call.arguments).empty())
     return make_error(ErrorId::kVerbUse, "`parse`: expected a format", {{"next", kFormatAdvice}});
   if (call.arguments.size() > rows::kMaxExpressionBytes)
     return make_error(ErrorId::kVerbUse, absl::StrCat("`parse`: the limit is ", rows::kMaxExpressionBytes, " bytes"),
                       {{"next", "parse the line in several stages with `from COLUMN`"}});
   RS_RETURN_IF_ERROR(ParsePlanner(call.arguments).plan(rows));
-  return VerbPtr();
+  return PlannedVerb();
 }
 
 std::string with_quoted_pattern(std::string_view arguments) {

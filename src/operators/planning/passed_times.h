@@ -12,7 +12,7 @@ namespace rs {
 // planner holds the watermark back by the distance between such times (plan/lowering/time_spread.h).
 constexpr int64_t kAmongTimes = -2;
 
-// The same as RowBuilder::lag_of(), but with Rules::holds_watermarks it also sees through a cast to a time.
+// The same as RowProperties::lag_of(), but with Rules::holds_watermarks it also sees through a cast to a time.
 std::optional<int64_t> lag_of_time(rows::Slot time, const RowBuilder& rows);
 
 struct MovedTime {

@@ -145,12 +145,10 @@ rows::Slot plan_read_time(const rows::EventTime& time, RowBuilder* rows) {
                           rows);
 }
 
-void note_formats_without_year(const rows::Expression& value, RowBuilder* rows) {
+void note_formats_without_year(const rows::Expression& value, ProgramBuilder* rows) {
   if (!rows->rules->checks_times) return;
   for (const rows::Node& node : value.nodes)
     rows->year_hint.distrusts_1900 |= format_lacks(value, node) != FormatLacks::kNothing;
-  if (format_lacks(value, value.nodes.back()) == FormatLacks::kYear &&
-      std::ranges::count(rows->notes, kYear1900Note) == 0)
-    rows->notes.emplace_back(kYear1900Note);
+  if (format_lacks(value, value.nodes.back()) == FormatLacks::kYear) rows->warn(kYear1900Note);
 }
 }  // namespace rs

@@ -8,5 +8,5 @@ namespace rs {
 rows::Slot plan_read_time(const rows::EventTime& time, RowBuilder* rows);
 
 // Records that the rows may have times in 1900 from now on, and warns if `value` is such a time.
-void note_formats_without_year(const rows::Expression& value, RowBuilder* rows);
+void note_formats_without_year(const rows::Expression& value, ProgramBuilder* rows);
 }  // namespace rs

@@ -1,4 +1,4 @@
-// The part of RowBuilder that names the columns of a join, and finds out which of them the job uses.
+// RowScope names the columns of a join here, and RowBuilder finds out which of them the job uses.
 //
 // At first the program after the join reads every column and every record of both inputs from a typed line. Once that
 // program is pruned, the members that it parses are moved into the inputs' programs, and the line is cut down to the
@@ -53,8 +53,6 @@ std::optional<JsonPath> without_qualifier(JsonPath path, const std::string& inpu
 bool contains_name(const std::vector<std::string>& names, std::string_view name) {
   return std::ranges::find(names, name) != names.end();
 }
-
-rows::Expression text_constant(std::string_view text) { return rows::constant_expression(rows::Value::of_text(text)); }
 }  // namespace
 
 void RowBuilder::for_each_object(std::vector<Object>* objects, const std::function<void(Object&)>& visit) {
@@ -75,7 +73,7 @@ void RowBuilder::add_slots(std::vector<Object>* objects, NamedColumns* columns, 
   for (RowColumn& column : qualified->hidden) slots->push_back(&column.slot);
 }
 
-bool RowBuilder::input_has(const JoinedInput& input, std::string_view name) {
+bool RowScope::input_has(const JoinedInput& input, std::string_view name) {
   const auto begins_name = [&](const std::string& each) { return each == name || is_within(name, each); };
   for (size_t size = 0; size <= name.size(); ++size) {
     const std::string_view start = name.substr(0, size);
@@ -89,7 +87,7 @@ bool RowBuilder::input_has(const JoinedInput& input, std::string_view name) {
          });
 }
 
-bool RowBuilder::has_qualified_name(const Object& object, std::string_view name) {
+bool RowScope::has_qualified_name(const Object& object, std::string_view name) {
   return std::ranges::any_of(object.inputs, [&](const JoinedInput& input) {
     return input_has(input, name) ||
            (is_within(name, input.name) && input_has(input, name.substr(input.name.size() + 1)));
@@ -193,13 +191,11 @@ void RowBuilder::join_records(std::vector<JoinedInput> inputs, const RowJoin& jo
   const RowBuilder &left = join.inputs[0].rows, &right = join.inputs[1].rows;
   SampledNames sample;
   if (!left.accepts_any_name() && !right.accepts_any_name()) {
-    sample = {.names = left.known_names(), .complete = true};
+    sample = {.names = left.known_names(), .complete = left.knows_all_names() && right.knows_all_names()};
     for (const std::string& name : right.known_names()) {
       if (contains_name(join.shared_keys, name)) continue;
       sample.names.push_back(left.has_column(name.substr(0, name.find('.'))) ? join.right_name + "." + name : name);
     }
-    for (const RowBuilder* rows : {&left, &right})
-      for (const Object& object : rows->objects_) sample.complete &= object.sample.complete;
   }
   sample.types = left.declared_with(right, [&](const DataType& column, DataType* all) {
     const std::string name = join.right_name + "." + column.name;
@@ -210,14 +206,14 @@ void RowBuilder::join_records(std::vector<JoinedInput> inputs, const RowJoin& jo
   objects_.push_back({.format = {}, .sample = std::move(sample), .inputs = std::move(inputs)});
 }
 
-// While the names are swapped, the builder resolves them as the input's own builder would have.
-void RowBuilder::swap_names(JoinedInput& input) {
+// While the names are swapped, the scope resolves them as the input's own would have.
+void RowScope::swap_names(JoinedInput& input) {
   objects_.swap(input.objects);
   std::swap(columns_, input.columns);
   std::swap(qualified_, input.qualified);
 }
 
-std::optional<rows::Slot> RowBuilder::input_member(JoinedInput& input, const JsonPath& path) {
+std::optional<rows::Slot> RowScope::input_member(JoinedInput& input, const JsonPath& path) {
   const std::string name = name_of_path(path);
   swap_names(input);
   const StatusOr<RowColumn> column =
@@ -226,7 +222,7 @@ std::optional<rows::Slot> RowBuilder::input_member(JoinedInput& input, const Jso
   return column.ok() ? std::optional(column->slot) : std::nullopt;
 }
 
-rows::Slot RowBuilder::input_json(JoinedInput& input) {
+rows::Slot RowScope::input_json(JoinedInput& input) {
   swap_names(input);
   const rows::Slot slot =
       objects_.size() == 1 && columns_.empty() ? member_of(objects_[0], {}) : json(input.types != nullptr);
@@ -234,7 +230,7 @@ rows::Slot RowBuilder::input_json(JoinedInput& input) {
   return slot;
 }
 
-rows::Slot RowBuilder::joined_member(Object& object, const JsonPath& path) {
+rows::Slot RowScope::joined_member(Object& object, const JsonPath& path) {
   RS_CHECK(object.inputs.size() == 2 && !path.empty(), "a member of a joined record is wanted");
   JoinedInput &left = object.inputs[0], &right = object.inputs[1];
   const std::string full_name = name_of_path(path), name = full_name.substr(0, full_name.find('['));
@@ -261,7 +257,7 @@ rows::Slot RowBuilder::joined_member(Object& object, const JsonPath& path) {
   return first && second ? first_present(*first, *second, name) : or_null(first ? first : second);
 }
 
-rows::Slot RowBuilder::joined_json(Object& object) {
+rows::Slot RowScope::joined_json(Object& object) {
   RS_CHECK(object.inputs.size() == 2, "the record is the result of a join");
   JoinedInput &left = object.inputs[0], &right = object.inputs[1];
   std::vector<rows::Expression> arguments = {rows::column_expression(input_json(left), left.name),
@@ -276,17 +272,15 @@ rows::Slot RowBuilder::joined_json(Object& object) {
 }
 
 // `name` is empty if the columns of an input are not known.
-void RowBuilder::note_ambiguous(const std::string& name, const std::string& right_name) {
-  const std::string note =
-      name.empty()
-          ? absl::StrCat("if both inputs of the join have a column, its name refers to the left one; write ",
-                         right_name, ".COLUMN for the right one, or name that input with `as`")
-          : absl::StrCat("both inputs of the join have `", name, "`, so it refers to the left one; write left.", name,
-                         " or ", right_name, ".", name, " to choose");
-  if (!contains_name(notes, note)) notes.push_back(note);
+void RowScope::note_ambiguous(const std::string& name, const std::string& right_name) {
+  warn(name.empty()
+           ? absl::StrCat("if both inputs of the join have a column, its name refers to the left one; write ",
+                          right_name, ".COLUMN for the right one, or name that input with `as`")
+           : absl::StrCat("both inputs of the join have `", name, "`, so it refers to the left one; write left.", name,
+                          " or ", right_name, ".", name, " to choose"));
 }
 
-void RowBuilder::note_if_ambiguous(const std::string& name) {
+void RowScope::note_if_ambiguous(const std::string& name) {
   for (auto [entry, end] = ambiguous_.equal_range(name); entry != end; ++entry) note_ambiguous(name, entry->second);
 }
 

@@ -1,9 +1,9 @@
-// The part of RowBuilder that follows the types of a binary source to the columns that hold its values unchanged.
+// The part of RowScope that follows the types of a binary source to the columns that hold its values unchanged.
 #include <algorithm>
 
 #include "base/check.h"
 #include "base/rules.h"
-#include "operators/planning/row_builder.h"
+#include "operators/planning/row_scope.h"
 
 namespace rs {
 DeclaredType declared_within(DeclaredType type, std::span<const JsonStep> path) {
@@ -39,17 +39,16 @@ DeclaredType common_declared(const DeclaredType& first, const DeclaredType& seco
   return declared_as(first.get(), "") == declared_as(second.get(), "") ? first : nullptr;
 }
 
-bool RowBuilder::is_blob(const DeclaredType& type) const {
+bool RowScope::is_blob(const DeclaredType& type) const {
   return rules->has_binary_blobs && type != nullptr && type->kind == DataType::Kind::kBlob;
 }
 
-rows::Slot RowBuilder::ordered_slot(const RowColumn& column) {
+rows::Slot RowScope::ordered_slot(const RowColumn& column) {
   if (!is_blob(column.declared)) return column.slot;
-  return compute(rows::call_expression("collate", {rows::column_expression(column.slot, column.name),
-                                                   rows::constant_expression(rows::Value::of_text("base64"))}));
+  return compute(rows::call_expression("collate", {column_value(column), text_constant("base64")}));
 }
 
-DeclaredType RowBuilder::declared_columns() const {
+DeclaredType RowScope::declared_columns() const {
   const DeclaredType record = is_open() ? objects_.front().sample.types : nullptr;
   if (record == nullptr &&
       std::ranges::none_of(columns_, [](const RowColumn& each) { return each.declared != nullptr; }))
@@ -67,7 +66,7 @@ DeclaredType RowBuilder::declared_columns() const {
   return std::make_shared<const DataType>(std::move(all));
 }
 
-DeclaredType RowBuilder::declared_at(const JsonPath& path, const std::string& name) const {
+DeclaredType RowScope::declared_at(const JsonPath& path, const std::string& name) const {
   RS_CHECK(!path.empty(), "a column has a name");
   if (const auto column = find_named(name); column.ok() && *column) return (*column)->declared;
   if (const std::optional<rows::BoundColumn> prefix = named_prefix(path)) {
@@ -88,7 +87,7 @@ DeclaredType RowBuilder::declared_at(const JsonPath& path, const std::string& na
   return nullptr;
 }
 
-DeclaredType RowBuilder::declared_of(const rows::Syntax& tree) const {
+DeclaredType RowScope::declared_of(const rows::Syntax& tree) const {
   using Kind = rows::Syntax::Kind;
   if (tree.kind == Kind::kColumn) return declared_at(tree.path, tree.text);
   if (tree.kind == Kind::kCall && tree.text == "as_type" && tree.arguments.size() == 2)
@@ -104,7 +103,7 @@ DeclaredType RowBuilder::declared_of(const rows::Syntax& tree) const {
   return type.value_or(nullptr);
 }
 
-DeclaredType RowBuilder::declared_with(const RowBuilder& right, const SharedColumn& on_shared) const {
+DeclaredType RowScope::declared_with(const RowScope& right, const SharedColumn& on_shared) const {
   const DeclaredType own = declared_columns(), other = right.declared_columns();
   if (other == nullptr) return own;
   DataType all = own != nullptr ? *own : DataType{DataType::Kind::kStruct};

@@ -1,4 +1,4 @@
-// What the verbs that work with time tell each other, and the planner, through the RowBuilder.
+// What the verbs that work with time tell each other and the planner.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -12,6 +12,7 @@ namespace rs {
 struct TimeOptions {
   std::optional<int64_t> delay_micros = {};
   std::optional<int64_t> idle_micros = {};  // Zero stands for idle=off.
+  bool any() const { return delay_micros || idle_micros; }
 };
 
 // fill= and for=: the results of the windows in which a key has no rows.
@@ -44,8 +45,9 @@ constexpr int64_t kWithinWindow = -1;
 
 // The time that a stateful verb follows on one of its inputs.
 struct TimeUse {
-  bool is_event_time = false;  // Otherwise it is the epoch's time (E16).
+  bool is_event_time =
+      false;  // Otherwise it is the epoch's time, and a live job closes epochs even without input (E16).
   TimeOptions options = {};
-  std::optional<int64_t> lag_micros = {};  // See RowBuilder::lag_of().
+  std::optional<int64_t> lag_micros = {};  // See RowProperties::lag_of().
 };
 }  // namespace rs

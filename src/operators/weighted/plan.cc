@@ -16,8 +16,6 @@
 
 namespace rs::weighted {
 namespace {
-rows::Expression integer_constant(int64_t number) { return rows::constant_expression(rows::Value::of_integer(number)); }
-
 // Returns a slot with the numbers from 0 up to `count`, and a row for each.
 rows::Slot repeat_rows(int64_t count, RowBuilder* rows) {
   RS_CHECK(count > 1, "a row in one window needs no copies");
@@ -48,20 +46,16 @@ StatusOr<std::vector<RowColumn>> window_columns(RowBuilder* rows) {
   for (const char* name : {"window_start", "window_end"}) {
     const rows::Expression bound =
         rows::call_expression("window_bound", {rows::column_expression(*window->time, window->time_text),
-                                               rows::constant_expression(rows::Value::of_text(form)), number,
-                                               integer_constant(std::ssize(bounds))});
+                                               text_constant(form), number, integer_constant(std::ssize(bounds))});
     bounds.push_back({.name = name, .slot = rows->compute(bound), .type = rows::Type::kTime});
   }
-  const rows::Expression end = rows::column_expression(bounds[1].slot, bounds[1].name);
+  const rows::Expression end = column_value(bounds[1]);
   if (copies > 1) rows->add_step(rows::Filter{rows::call_expression("=", {end, end})});  // It drops the nulls.
   if (broken(Variant::kLateDeletionDropped)) rows->add_step(rows::Filter{compare_weight(">", *rows)});
   rows->set_window_bound(bounds[1].slot);
   if (!fixed.is_cumulative) rows->set_window_bound(bounds[0].slot);
-  rows->changes.has_deletions = true;
   return bounds;
 }
-
-bool names_bound(const RowColumn& column) { return column.name == "window_start" || column.name == "window_end"; }
 
 template <class Spec>
 VerbPtr finish_keyed_rows(Spec spec, RowBuilder* rows) {
@@ -74,7 +68,8 @@ VerbPtr finish_keyed_rows(Spec spec, RowBuilder* rows) {
 }
 }  // namespace
 
-StatusOr<VerbPtr> plan_stats(StatsSpec stats, std::vector<RowColumn> columns, RowBuilder* rows) {
+StatusOr<PlannedVerb> plan_stats(StatsSpec stats, std::vector<RowColumn> columns, const StageContext& stage,
+                                 RowBuilder* rows) {
   RS_CHECK(rows->weight().has_value(), "appended rows keep the aggregates that combine before the shuffle");
   const auto needs_order = [](const Aggregation& each) {
     return each.follows_order() && aggregate_of(each.kind).method.for_weights == nullptr;
@@ -82,7 +77,7 @@ StatusOr<VerbPtr> plan_stats(StatsSpec stats, std::vector<RowColumn> columns, Ro
   if (std::ranges::any_of(stats.aggregations, needs_order))
     return refuse_changes("first or last", "such rows have no order", "use arg_min(x, time) or arg_max(x, time)");
   RS_ASSIGN_OR_RETURN(bounds, window_columns(rows));
-  if (!bounds.empty() && std::ranges::any_of(columns, names_bound))
+  if (!bounds.empty() && std::ranges::any_of(columns, is_bound_column))
     return make_error(ErrorId::kVerbUse, "the new window has its own window_start and window_end",
                       {{"next", "give the key another name, as in: by minute = window_start"}});
   columns.insert(columns.begin(), bounds.begin(), bounds.end());
@@ -90,15 +85,15 @@ StatusOr<VerbPtr> plan_stats(StatsSpec stats, std::vector<RowColumn> columns, Ro
   std::vector<size_t> window_keys;
   for (size_t i = stats.keys.size(); i-- > 0;)
     if (rows->is_window_bound(stats.keys[i])) window_keys.push_back(i);
-  const bool marks_empty_groups = rows->changes.marks_empty_groups && bounds.empty() && !stats.aggregations.empty();
+  const bool marks_empty_groups = stage.marks_empty_groups && bounds.empty() && !stats.aggregations.empty();
   WeightedStats spec{std::move(stats), rows->weight(), marks_empty_groups};
   spec.stats.program = rows->take_program(used_slots(spec));
   rows->read_results(std::move(columns), spec.stats.keys.size());
   for (const size_t key : window_keys) rows->set_window_bound(rows->columns()[key].slot);
-  return weighted_verb(std::move(spec));
+  return PlannedVerb{.verb = weighted_verb(std::move(spec)), .has_deletions = !bounds.empty()};
 }
 
-StatusOr<VerbPtr> plan_top(TopSpec top, uint64_t skipped, RowBuilder* rows) {
+StatusOr<PlannedVerb> plan_top(TopSpec top, uint64_t skipped, RowBuilder* rows) {
   top.tie_breaker = rows->line();
   if (rows->window()) rows->forget_time_marks();
   RS_ASSIGN_OR_RETURN(columns, window_columns(rows));
@@ -106,17 +101,12 @@ StatusOr<VerbPtr> plan_top(TopSpec top, uint64_t skipped, RowBuilder* rows) {
   if (const std::optional<rows::Slot> window = rows->inherited_window();
       window && columns.empty() && !top.ranks.empty())
     top.keys.push_back(*window);
-  if (!columns.empty() && rows->is_open()) {
-    rows->set_leading_bounds(columns[0], columns[1]);
-  } else if (!columns.empty()) {
-    std::ranges::remove_copy_if(rows->columns(), std::back_inserter(columns), names_bound);
-    rows->select(std::move(columns));
-  }
+  if (!columns.empty()) rows->set_leading_bounds(columns[0], columns[1]);
   WeightedTop spec{std::move(top), take_weight(rows), skipped};
   if (!spec.weight) spec.expiry_micros = rows->take_expiry().value_or(0);
   spec.top.row = rows->pack();
   spec.top.program = rows->take_program(used_slots(spec));
-  return weighted_verb(std::move(spec));
+  return PlannedVerb{.verb = weighted_verb(std::move(spec)), .has_deletions = !columns.empty()};
 }
 
 VerbPtr plan_upserts(UpsertsToWeights spec, RowBuilder* rows) {
@@ -136,10 +126,10 @@ VerbPtr plan_sink_rows(std::vector<rows::Slot> keys, rows::Slot line, RowBuilder
   return finish_keyed_rows(WeightsToUpserts{{.keys = std::move(keys)}}, rows);
 }
 
-void add_converter(UpsertsToWeights spec, RowBuilder* rows) {
-  RS_CHECK(rows->facts.aggregated && !rows->changes.converter, "the rows are those of an aggregate");
+VerbPtr plan_converter(UpsertsToWeights spec, RowBuilder* rows) {
+  RS_CHECK(rows->facts.aggregated, "the rows are those of an aggregate");
   for (const RowColumn& key : std::span(rows->columns()).first(rows->facts.keys)) spec.input.keys.push_back(key.slot);
-  rows->changes.converter = plan_upserts(std::move(spec), rows);
+  return plan_upserts(std::move(spec), rows);
 }
 
 std::string result_without_input(const StatsSpec& spec) {

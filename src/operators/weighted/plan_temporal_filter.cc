@@ -6,7 +6,6 @@
 #include "absl/strings/match.h"
 #include "base/check.h"
 #include "base/rules.h"
-#include "operators/operands.h"
 #include "operators/weighted/plan.h"
 #include "operators/weighted/temporal_filter.h"
 #include "rows/expr/caret.h"
@@ -166,7 +165,7 @@ Status add_filter(const Syntax& condition, std::string_view text, RowBuilder* ro
 }  // namespace
 
 bool calls_now(const VerbCall& where) {
-  if (where.operands != nullptr) return has_now(where.operands->items.at(0).value);
+  if (const auto* filter = std::get_if<FilterArguments>(where.operands)) return has_now(filter->condition);
   if (!absl::StrContains(absl::AsciiStrToLower(std::string(where.arguments)), "now")) return false;
   const StatusOr<Syntax> tree = rows::parse_expression(where.arguments);
   return tree.ok() && has_now(*tree);
@@ -188,7 +187,6 @@ StatusOr<VerbPtr> plan_temporal_filter(const VerbCall& where, RowBuilder* rows) 
     }
   }
   RS_CHECK(!spec.limits.empty(), "the condition calls now()");
-  rows->changes.has_deletions = true;
   spec.input.weight = take_weight(rows);
   spec.input.row = rows->pack();
   spec.input.keys = {spec.input.row};

@@ -24,7 +24,7 @@ struct WeightedStats {
   static constexpr OperatorTraits kTraits = kWeightedTraits;
   StatsSpec stats;
   WeightSlot weight;
-  bool marks_empty_groups = false;  // See RowBuilder::Changes.
+  bool marks_empty_groups = false;  // See StageContext.
   void list_slots(SlotList& f) const { f(stats, weight); }
   VerbFacts facts() const { return {.emits_net_changes = true}; }
 };

@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "base/rules.h"
 #include "operators/descriptor.h"
-#include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/planning/event_time.h"
 #include "operators/second_version.h"
@@ -75,98 +74,56 @@ void simplify_zone(rows::FixedWindows* windows) {
     zone.changes.clear();
 }
 
+// `name` is that of a step, or of an option with its equals sign.
+Status check_takes_option(const WindowArguments& window, std::string_view name, size_t at) {
+  if (window.counts_rows)
+    return rows::expression_error(
+        at, "windows of rows take only on, delay= and idle=", "write: window 100 rows [on TIME] [delay=5s] [idle=1m]");
+  if (window.is_session)
+    return rows::expression_error(
+        at,
+        name == "every" || name == "cumulate" || name == "zone="
+            ? "sessions have neither a step nor a time zone"
+            : absl::StrCat("sessions take no ", std::string(name), ", because their rows decide where they are"),
+        "write: window session GAP [on TIME] [delay=5s] [idle=1m]");
+  return Ok();
+}
+
 class WindowParser {
  public:
-  WindowParser(std::string_view arguments, RowBuilder* rows) : typed_(arguments), text_(arguments), rows_(*rows) {}
+  explicit WindowParser(std::string_view arguments) : typed_(arguments), text_(arguments) {}
 
-  StatusOr<PendingWindow> parse() {
+  StatusOr<WindowArguments> parse() {
     RS_ASSIGN_OR_RETURN(options, cut_time_options(&text_));
-    window_.options = options;
+    window_.time_options = options;
     word_ = next_stage_word(text_, 0);
     RS_RETURN_IF_ERROR(size());
     while (!word_.text.empty()) RS_RETURN_IF_ERROR(clause());
-    return finish();
-  }
-
-  StatusOr<PendingWindow> take(const Operands& operands) {
-    RS_RETURN_IF_ERROR(check_span(operands.delay_micros));
-    window_.options.delay_micros = operands.delay_micros;
-    RS_RETURN_IF_ERROR(set_size({operands.size}, operands.is_session));
-    if (!operands.step.empty())
-      RS_RETURN_IF_ERROR(option(operands.is_cumulative ? "cumulate" : "every", {operands.step}, 0));
-    if (!operands.items.empty()) RS_RETURN_IF_ERROR(set_time(compile_time(operands.items[0], typed_, &rows_)));
-    for (const auto& [name, value] : operands.options) {
-      const bool is_delay = name == "delay";
-      if (!is_delay && name != "idle") {
-        RS_RETURN_IF_ERROR(option(name + "=", {value}, 0));
-        continue;
-      }
-      if (!window_.time)
-        return rows::expression_error(0, "with proctime(), rows have the time of their arrival and are never late",
-                                      "remove " + name + ", or name a column as the time");
-      RS_ASSIGN_OR_RETURN(micros, parse_time_option({value}, is_delay));
-      (is_delay ? window_.options.delay_micros : window_.options.idle_micros) = micros;
-    }
-    return finish();
-  }
-
- private:
-  StatusOr<PendingWindow> finish() {
-    if (offset_) RS_RETURN_IF_ERROR(offset(*offset_));
-    if (fill_span_) RS_RETURN_IF_ERROR(fill_span(*fill_span_));
-    if (window_.update_micros > 0 && (!window_.time || window_.fill.is_on()))
-      return rows::expression_error(
-          typed_.find("late="), "late=update needs `on TIME`, and takes no fill=",
-          advice("write: window 1m on TIME late=update:1h", "remove fill, and name a column as the time"));
     if (!window_.time) RS_RETURN_IF_ERROR(check_no_time_options());
-    simplify_zone(&window_.fixed);
-    RS_CHECK(window_.fixed.is_valid(), "each clause has checked its limits");
     return std::move(window_);
   }
 
-  // Only a stage that was compiled from SQL has labels.
-  const char* advice(const char* for_verbs, const char* for_sql) const {
-    return rows_.labels != nullptr ? for_sql : for_verbs;
-  }
+ private:
   StageWord take_word() { return std::exchange(word_, next_stage_word(text_, word_.end())); }
 
-  Status row_count() {
-    const StageWord word = take_word();
-    take_word();
-    uint32_t count = 0;
-    if (!parse_column(std::string(word.text), &count) || count > Timing::kMostRows)
-      return rows::expression_error(word.begin, absl::StrCat("expected 1 to ", Timing::kMostRows, " rows"),
-                                    "write: window 100 rows [on TIME]");
-    window_.row_count = count;
-    size_text_ = std::string(word.text) + " rows";
-    return Ok();
-  }
-
   Status size() {
-    const std::string_view unit = next_stage_word(text_, word_.end()).text;
-    if (word_.text != "session" && (unit == "rows" || unit == "row")) return row_count();
     const bool is_session = word_.text == "session";
+    window_.is_session = is_session;
     if (is_session) take_word();
     const StageWord word = take_word();
+    window_.size = word;
+    window_.counts_rows = !is_session && (word_.text == "rows" || word_.text == "row");
+    if (window_.counts_rows) {
+      take_word();
+      return Ok();
+    }
     if (word.text.empty() || word.text == "on" || word.text == "every" || is_window_option(clause_name(word.text)))
       return rows::expression_error(
           word.begin, is_session ? "expected the gap that ends a session" : "expected the size of the window",
           is_session ? "write: window session 30m on TIME" : "write: window 1m on TIME, or window 1h every 5m on TIME");
     if (absl::ascii_isalpha(static_cast<unsigned char>(word.text[0])) && !rows::parse_duration(word.text))
       return rows::expression_error(word.begin, "expected a duration such as 1m", kWindowUsage);
-    return set_size(word, is_session);
-  }
-
-  Status set_size(const StageWord& word, bool is_session) {
-    RS_ASSIGN_OR_RETURN(size, parse_window_length(word, word_));
-    if (is_session && size.months)
-      return rows::expression_error(word.begin, "a gap must have a fixed length", "write it in days, such as 30d");
-    if (is_session)
-      window_.gap_micros = size.count;
-    else
-      window_.fixed = {.size = size.count, .step = size.count, .months = size.months};
-    size_text_ = word.text;
-    return Ok();
+    return parse_window_length(word, word_).status();
   }
 
   Status clause() {
@@ -187,29 +144,105 @@ class WindowParser {
     if (std::ranges::count(clauses_, is_step ? "every" : name) > 0)
       return rows::expression_error(word.begin, "this option appears twice", "remove one of them");
     clauses_.push_back(is_step ? "every" : name);
-    if (name == "on") return set_time(compile_time(take_word(), &rows_));
-    const StageWord value{word.text.substr(name.size()), word.begin + name.size()};
-    return option(name, is_step ? take_word() : value, word.begin);
+    if (name == "on") {
+      RS_ASSIGN_OR_RETURN(time, parse_time_word(take_word()));
+      window_.time = std::move(time);
+      return Ok();
+    }
+    RS_RETURN_IF_ERROR(check_takes_option(window_, name, word.begin));
+    if (!is_step) {
+      window_.options.emplace(name.substr(0, name.size() - 1),
+                              StageWord{word.text.substr(name.size()), word.begin + name.size()});
+      return Ok();
+    }
+    window_.is_cumulative = name == "cumulate";
+    window_.step = take_word();
+    return parse_window_length(window_.step, word_).status();
   }
 
-  Status option(std::string_view name, const StageWord& value, size_t at) {
-    if (window_.row_count > 0)
-      return rows::expression_error(at, "windows of rows take only on, delay= and idle=",
-                                    "write: window 100 rows [on TIME] [delay=5s] [idle=1m]");
-    if (window_.is_session())
+  Status check_no_time_options() const {
+    const auto blanked = static_cast<size_t>(std::ranges::mismatch(typed_, text_).in1 - typed_.begin());
+    if (blanked == typed_.size()) return Ok();
+    return rows::expression_error(
+        blanked, "without `on`, rows have the time of their arrival and are never late",
+        absl::StrCat("name the column with their time: window ", window_.is_session ? "session " : "",
+                     window_.size.text, window_.counts_rows ? " rows" : "", " on TIME ",
+                     std::string(next_stage_word(typed_, blanked).text)));
+  }
+
+  const std::string_view typed_;
+  std::string text_;  // Without delay= and idle=.
+  StageWord word_;    // The next one.
+  std::vector<std::string_view> clauses_;
+  WindowArguments window_;
+};
+
+class WindowPlanner {
+ public:
+  WindowPlanner(const WindowArguments& arguments, RowBuilder* rows) : arguments_(arguments), rows_(*rows) {}
+
+  StatusOr<PendingWindow> plan(std::string_view text) {
+    window_.options = arguments_.time_options;
+    RS_RETURN_IF_ERROR(check_span(window_.options.delay_micros));
+    RS_RETURN_IF_ERROR(arguments_.counts_rows ? row_count(arguments_.size) : size(arguments_.size));
+    if (!arguments_.step.text.empty()) RS_RETURN_IF_ERROR(step(arguments_.step));
+    if (arguments_.time) {
+      RS_ASSIGN_OR_RETURN(column, compile_time(*arguments_.time, text, &rows_));
+      window_.time = column.slot;
+      window_.time_text = column.name;
+    }
+    // In the order of their names, fill= comes before for=, which needs it.
+    for (const auto& [name, value] : arguments_.options) RS_RETURN_IF_ERROR(option(name, value));
+    if (window_.update_micros > 0 && (!window_.time || window_.fill.is_on()))
       return rows::expression_error(
-          at,
-          name == "every" || name == "cumulate" || name == "zone="
-              ? "sessions have neither a step nor a time zone"
-              : absl::StrCat("sessions take no ", std::string(name), ", because their rows decide where they are"),
-          "write: window session GAP [on TIME] [delay=5s] [idle=1m]");
-    window_.fixed.is_cumulative |= name == "cumulate";
-    if (name == "every" || name == "cumulate") return step(value);
-    if (name == "zone=") return zone(value);
-    if (name == "fill=") return fill(value);
-    if (name == "late=") return late(value);
-    (name == "for=" ? fill_span_ : offset_) = value;
+          text.find("late="), "late=update needs `on TIME`, and takes no fill=",
+          advice("write: window 1m on TIME late=update:1h", "remove fill, and name a column as the time"));
+    simplify_zone(&window_.fixed);
+    RS_CHECK(window_.fixed.is_valid(), "each clause has checked its limits");
+    return std::move(window_);
+  }
+
+ private:
+  // Only a stage that was compiled from SQL has labels.
+  const char* advice(const char* for_verbs, const char* for_sql) const {
+    return rows_.labels != nullptr ? for_sql : for_verbs;
+  }
+
+  Status row_count(const StageWord& word) {
+    uint32_t count = 0;
+    if (!parse_column(std::string(word.text), &count) || count > Timing::kMostRows)
+      return rows::expression_error(word.begin, absl::StrCat("expected 1 to ", Timing::kMostRows, " rows"),
+                                    "write: window 100 rows [on TIME]");
+    window_.row_count = count;
     return Ok();
+  }
+
+  Status size(const StageWord& word) {
+    RS_ASSIGN_OR_RETURN(size, parse_window_length(word, {}));
+    if (arguments_.is_session && size.months)
+      return rows::expression_error(word.begin, "a gap must have a fixed length", "write it in days, such as 30d");
+    if (arguments_.is_session)
+      window_.gap_micros = size.count;
+    else
+      window_.fixed = {.size = size.count, .step = size.count, .months = size.months};
+    return Ok();
+  }
+
+  // Only a compiled stage has delay= and idle= among these options.
+  Status option(const std::string& name, const StageWord& value) {
+    if (name == "delay" || name == "idle") {
+      if (!window_.time)
+        return rows::expression_error(0, "with proctime(), rows have the time of their arrival and are never late",
+                                      "remove " + name + ", or name a column as the time");
+      RS_ASSIGN_OR_RETURN(micros, parse_time_option(value, name == "delay"));
+      (name == "delay" ? window_.options.delay_micros : window_.options.idle_micros) = micros;
+      return Ok();
+    }
+    RS_RETURN_IF_ERROR(check_takes_option(arguments_, name + "=", 0));
+    if (name == "zone") return zone(value);
+    if (name == "fill") return fill(value);
+    if (name == "late") return late(value);
+    return name == "for" ? fill_span(value) : offset(value);
   }
 
   Status late(const StageWord& word) {
@@ -277,14 +310,17 @@ class WindowParser {
   }
 
   Status step(const StageWord& word) {
-    RS_ASSIGN_OR_RETURN(step, parse_window_length(word, word_));
+    RS_RETURN_IF_ERROR(check_takes_option(arguments_, "every", 0));
+    RS_ASSIGN_OR_RETURN(step, parse_window_length(word, {}));
     rows::FixedWindows& fixed = window_.fixed;
+    fixed.is_cumulative = arguments_.is_cumulative;
     if (step.months != fixed.months)
       return rows::expression_error(word.begin, "the size and the step must both be in months, or neither",
                                     "write: window 3mo every 1mo, or window 30d every 1d");
     if (step.count > fixed.size)
-      return rows::expression_error(word.begin, "the step is longer than the window, so some rows would be in none",
-                                    "the size comes first: window " + std::string(word.text) + " every " + size_text_);
+      return rows::expression_error(
+          word.begin, "the step is longer than the window, so some rows would be in none",
+          "the size comes first: window " + std::string(word.text) + " every " + arguments_.size.text);
     if ((fixed.size - 1) / step.count >= rows::kMaxWindowsPerRow)
       return rows::expression_error(word.begin,
                                     absl::StrCat("each row would be in ", (fixed.size - 1) / step.count + 1,
@@ -292,15 +328,8 @@ class WindowParser {
                                     "use a longer step or a shorter window");
     if (fixed.is_cumulative && fixed.size % step.count != 0)
       return rows::expression_error(word.begin, "the size of cumulative windows must be a multiple of their step",
-                                    "choose a step that divides " + size_text_);
+                                    "choose a step that divides " + arguments_.size.text);
     fixed.step = step.count;
-    return Ok();
-  }
-
-  Status set_time(const StatusOr<RowColumn>& column) {
-    RS_RETURN_IF_ERROR(column.status());
-    window_.time = column->slot;
-    window_.time_text = column->name;
     return Ok();
   }
 
@@ -315,41 +344,30 @@ class WindowParser {
     return Ok();
   }
 
-  Status check_no_time_options() const {
-    const auto blanked = static_cast<size_t>(std::ranges::mismatch(typed_, text_).in1 - typed_.begin());
-    if (blanked == typed_.size()) return Ok();
-    return rows::expression_error(
-        blanked, "without `on`, rows have the time of their arrival and are never late",
-        absl::StrCat("name the column with their time: window ", window_.is_session() ? "session " : "", size_text_,
-                     " on TIME ", std::string(next_stage_word(typed_, blanked).text)));
-  }
-
-  const std::string_view typed_;
-  std::string text_;  // Without delay= and idle=.
+  const WindowArguments& arguments_;
   RowBuilder& rows_;
-  StageWord word_;  // The next one.
-  std::vector<std::string_view> clauses_;
-  std::string size_text_;
-  std::optional<StageWord> offset_, fill_span_;  // These are read last, because they depend on the step.
   PendingWindow window_;
 };
 
-Status check_none_pending(const std::string& verb, const RowBuilder& rows) {
+Status check_none_pending(const std::string& verb, const RowProperties& rows) {
   if (!rows.window() && !rows.expiry_micros()) return Ok();
   return wrong_use(verb,
                    std::string("no aggregate has followed the earlier `") + (rows.window() ? "window`" : "expire`"),
                    "window 1m on time | count | window 1h on window_start | sum count");
 }
 
-StatusOr<VerbPtr> plan_window(const VerbCall& call, RowBuilder* rows) {
-  WindowParser parser(call.arguments, rows);
-  RS_ASSIGN_OR_RETURN(window, call.operands != nullptr ? parser.take(*call.operands) : parser.parse());
-  RS_RETURN_IF_ERROR(check_none_pending("window", *rows));
-  rows->set_window(std::move(window));
-  return VerbPtr();
+StatusOr<WindowArguments> parse_window(const VerbCall& call, const RowScope&) {
+  return WindowParser(call.arguments).parse();
 }
 
-StatusOr<VerbPtr> plan_expire(const VerbCall& call, RowBuilder* rows) {
+Status plan_window(const WindowArguments& arguments, const StageContext& stage, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(window, WindowPlanner(arguments, rows).plan(stage.text));
+  RS_RETURN_IF_ERROR(check_none_pending("window", *rows));
+  rows->set_window(std::move(window));
+  return Ok();
+}
+
+StatusOr<PlannedVerb> plan_expire(const VerbCall& call, RowBuilder* rows) {
   const StageWord word = next_stage_word(call.arguments, 0), next = next_stage_word(call.arguments, word.end());
   RS_ASSIGN_OR_RETURN(span, parse_window_length(word, next));
   if (span.months)
@@ -360,7 +378,7 @@ StatusOr<VerbPtr> plan_expire(const VerbCall& call, RowBuilder* rows) {
                                   "write: expire 1h. It follows the time of arrival; for event time, use a window");
   RS_RETURN_IF_ERROR(check_none_pending("expire", *rows));
   rows->set_expiry(span.count);
-  return VerbPtr();
+  return PlannedVerb();
 }
 }  // namespace
 
@@ -368,15 +386,12 @@ OperatorDescriptor describe_window() {
   return {.verbs = {{.name = "window",
                      .type = VerbType::kWindow,
                      .example = {"window", "1m"},
-                     .traits = {},
                      .columns = ColumnRule::kKeeps,
-                     .plan_rows = plan_window,
-                     .reads_text = true,
-                     .takes_operands = true},
+                     .plan_rows = parse_then_plan<parse_window, plan_window>,
+                     .reads_text = true},
                     {.name = "expire",
                      .type = VerbType::kExpiry,
                      .example = {"expire", "1h"},
-                     .traits = {},
                      .columns = ColumnRule::kKeeps,
                      .plan_rows = plan_expire,
                      .reads_text = true,

@@ -18,28 +18,27 @@ std::vector<RowColumn> bound_columns(const Timing& timing) {
   return {{.name = "window_start", .type = type}, {.name = "window_end", .type = type}};
 }
 
-bool is_bound_name(const RowColumn& column) { return column.name == "window_start" || column.name == "window_end"; }
-
 // No row is late if the watermark comes from an earlier stage, or if finite input has none.
-bool updates_windows(const PendingWindow& window, const RowBuilder& rows) {
+bool updates_windows(const PendingWindow& window, const StageContext& stage, const RowBuilder& rows) {
   return window.update_micros > 0 && !lag_of_time(window.time.value(), rows) &&
-         (rows.changes.are_emitted || window.options.delay_micros);
+         (stage.emits_changes || window.options.delay_micros);
 }
 
 // Returns the spec for a pending window, or for a pending expiry, without its inner verb.
-std::optional<TimedSpec> take_timing(bool can_expire, RowBuilder* rows) {
+std::optional<TimedSpec> take_timing(bool can_expire, const StageContext& stage, RowBuilder* rows,
+                                     std::optional<TimeUse>* use) {
   const std::optional<PendingWindow> window = rows->take_window();
   if (!window) {
     const std::optional<int64_t> expiry = can_expire ? rows->take_expiry() : std::nullopt;
     if (!expiry) return std::nullopt;
-    use_epoch_time(rows);
+    *use = TimeUse();
     return TimedSpec{.inner = {}, .timing = {.kind = Timing::Kind::kExpiry, .span_micros = *expiry}};
   }
   TimedSpec spec{.inner = {}, .timing = {.windows = window->fixed, .fill = window->fill}};
   if (window->is_session()) spec.timing = {.kind = Timing::Kind::kSessions, .span_micros = window->gap_micros};
   if (window->row_count > 0) spec.timing = {.kind = Timing::Kind::kRows, .row_count = window->row_count};
   if (!window->time) {
-    use_epoch_time(rows);
+    *use = TimeUse();
     return spec;
   }
   rows::EventTime step{.from = *window->time, .name = window->time_text};
@@ -48,9 +47,9 @@ std::optional<TimedSpec> take_timing(bool can_expire, RowBuilder* rows) {
     step.windows = spec.timing.windows;
   }
   TimeOptions options = window->options;
-  if (updates_windows(*window, *rows))
+  if (updates_windows(*window, stage, *rows))
     options.delay_micros = options.delay_micros.value_or(kDefaultDelayMicros) + window->update_micros;
-  step = use_event_time(std::move(step), options, rows);
+  step = use_event_time(std::move(step), options, rows, use);
   RS_CHECK(step.partition && step.sequence, "the step numbers the rows");
   spec.time = step.slot;
   spec.order = {step.slot, step.partition.value_or(0), step.sequence.value_or(0)};
@@ -109,72 +108,67 @@ VerbPtr finish_whole_rows(TimedSpec spec, Inner inner, RowBuilder* rows) {
 
   std::vector<RowColumn> columns = rows->take_keys();
   mark_bounds(spec, columns[0].slot, columns[1].slot, rows);
-  if (rows->is_open()) {
-    rows->set_leading_bounds(columns[0], columns[1]);
-  } else {
-    std::ranges::remove_copy_if(rows->columns(), std::back_inserter(columns), is_bound_name);
-    rows->select(std::move(columns));
-  }
+  rows->set_leading_bounds(columns[0], columns[1]);
   return timed_verb(std::move(spec));
 }
 
 // The windows stay open for longer and emit each change. The converter withholds those until the usual end.
-Status correct_closed_windows(int64_t update_micros, TimedSpec* spec, RowBuilder* rows) {
+StatusOr<VerbPtr> correct_closed_windows(int64_t update_micros, TimedSpec* spec, RowBuilder* rows) {
   if (const char* const why = why_not_early(*spec))
     return make_error(ErrorId::kVerbUse, std::string("these windows cannot take late=update, because ") + why,
                       {{"next", "remove late=, or use a longer step after `every`"}});
-  spec->emits_early = rows->changes.has_deletions = true;
-  weighted::add_converter({.input = {}, .window_end = rows->columns()[1].slot, .update_micros = update_micros}, rows);
-  return Ok();
+  spec->emits_early = true;
+  return weighted::plan_converter({.input = {}, .window_end = rows->columns()[1].slot, .update_micros = update_micros},
+                                  rows);
 }
 
 // The keys of the result keep what is known about their times.
 void read_inherited_results(TimedSpec* spec, std::vector<RowColumn> columns, RowBuilder* rows) {
   const std::vector<rows::Slot> keys = spec->keys();
-  const RowBuilder before = *rows;
+  const RowProperties before = *rows;
   take_inner_program(spec, rows);
   rows->read_results(std::move(columns), keys.size());
-  for (size_t i = 0; i < keys.size(); ++i) {
-    const rows::Slot slot = rows->columns()[i].slot;
-    if (before.is_window_bound(keys[i])) rows->set_window_bound(slot);
-    if (const std::optional<int64_t> lag = before.lag_of(keys[i])) rows->set_lag(slot, *lag);
-  }
+  for (size_t i = 0; i < keys.size(); ++i) rows->copy_time_marks(before, keys[i], rows->columns()[i].slot);
 }
 }  // namespace
 
-StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, RowBuilder* rows) {
+StatusOr<PlannedVerb> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, const StageContext& stage,
+                                   RowBuilder* rows) {
   const size_t keys = spec.keys.size();
   RS_CHECK(columns.size() == keys + spec.aggregations.size(), "each key and aggregate has a column");
   if (spec.aggregations.empty()) RS_RETURN_IF_ERROR(check_window_without_aggregate("distinct", *rows));
   if (spec.has_exact_quantile() &&
-      (rows->weight() || rows->changes.are_emitted || rows->window() || rows->inherited_window()))
+      (rows->weight() || stage.emits_changes || rows->window() || rows->inherited_window()))
     return make_error(
         ErrorId::kVerbUse,
         "value_below, value_above and value_reaching take neither windows, live input nor rows that change",
         {{"next", "use quantile(x, 0.5) or quantile_cont(x, 0.5)"}});
-  if (rows->weight()) return weighted::plan_stats(std::move(spec), std::move(columns), rows);
-  const bool needs_weights = rows->changes.need_weights && !spec.aggregations.empty();
-  const bool updates = rows->changes.are_emitted && rows->window() && updates_windows(*rows->window(), *rows);
+  if (rows->weight()) return weighted::plan_stats(std::move(spec), std::move(columns), stage, rows);
+  const bool needs_weights = stage.needs_weights && !spec.aggregations.empty();
+  const bool updates = stage.emits_changes && rows->window() && updates_windows(*rows->window(), stage, *rows);
   const int64_t update_micros = updates ? rows->window()->update_micros : 0;
   const auto bound = std::ranges::find_if(spec.keys, [&](rows::Slot key) { return rows->is_window_bound(key); });
-  std::optional<TimedSpec> timed = take_timing(true, rows);
+  std::optional<TimeUse> use;
+  std::optional<TimedSpec> timed = take_timing(true, stage, rows, &use);
   if (!timed && bound == spec.keys.end()) {
-    spec.is_bounded = rows->rules->bounds_combiners && !rows->changes.are_emitted && !needs_weights;
+    spec.is_bounded = rows->rules->bounds_combiners && !stage.emits_changes && !needs_weights;
     spec.program = rows->take_program(used_slots(spec));
     rows->read_results(std::move(columns), keys);
-    if (needs_weights) weighted::add_converter({.input = {}, .first_row = weighted::result_without_input(spec)}, rows);
-    return stats_verb(std::move(spec));
+    const VerbPtr converter =
+        needs_weights ? weighted::plan_converter({.input = {}, .first_row = weighted::result_without_input(spec)}, rows)
+                      : nullptr;
+    return PlannedVerb{.verb = stats_verb(std::move(spec)), .converter = converter};
   }
   if (!timed) {
     TimedSpec inherited = within_inherited(*bound);
     inherited.inner = std::move(spec);
     read_inherited_results(&inherited, std::move(columns), rows);
-    return timed_verb(std::move(inherited));
+    return PlannedVerb{timed_verb(std::move(inherited))};
   }
 
   const std::vector<RowColumn> bounds =
       timed->timing.adds_bounds() ? bound_columns(timed->timing) : std::vector<RowColumn>();
-  if (!bounds.empty() && std::ranges::any_of(columns, is_bound_name))
+  if (!bounds.empty() && std::ranges::any_of(columns, is_bound_column))
     return make_error(ErrorId::kVerbUse, "the new window has its own window_start and window_end",
                       {{"next", "give the key another name, as in: by minute = window_start"}});
   // A zero that follows a null has no unit.
@@ -188,45 +182,49 @@ StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, R
   take_inner_program(&*timed, rows);
   rows->read_results(std::move(columns), bounds.size() + keys);
   if (!bounds.empty()) mark_bounds(*timed, rows->columns()[0].slot, rows->columns()[1].slot, rows);
-  if (updates) RS_RETURN_IF_ERROR(correct_closed_windows(update_micros, &*timed, rows));
+  RS_ASSIGN_OR_RETURN(converter, updates ? correct_closed_windows(update_micros, &*timed, rows) : VerbPtr());
   if (needs_weights && timed->timing.kind == Timing::Kind::kExpiry)
-    weighted::add_converter({.input = {}, .expiry_micros = timed->timing.span_micros}, rows);
-  return timed_verb(std::move(*timed));
+    converter = weighted::plan_converter({.input = {}, .expiry_micros = timed->timing.span_micros}, rows);
+  return PlannedVerb{timed_verb(std::move(*timed)), use, converter, updates};
 }
 
-StatusOr<VerbPtr> finish_top(TopSpec spec, RowBuilder* rows) {
+StatusOr<PlannedVerb> finish_top(TopSpec spec, const StageContext& stage, RowBuilder* rows) {
   RS_RETURN_IF_ERROR(check_window_without_aggregate("top", *rows));
-  if (rows->weight() || (rows->changes.are_emitted && !rows->window() && !rows->inherited_window())) {
+  if (rows->weight() || (stage.emits_changes && !rows->window() && !rows->inherited_window())) {
     // As after an aggregate, a row that only expires does not count as deleted.
-    rows->changes.has_deletions = !rows->expiry_micros() || spec.limit != 1 || spec.with_ties;
-    return weighted::plan_top(std::move(spec), 0, rows);
+    const bool deletes = !rows->expiry_micros() || spec.limit != 1 || spec.with_ties;
+    RS_ASSIGN_OR_RETURN(planned, weighted::plan_top(std::move(spec), 0, rows));
+    planned.has_deletions |= deletes;
+    return planned;
   }
   spec.tie_breaker = rows->line();
   const std::optional<rows::Slot> bound = rows->inherited_window();
-  std::optional<TimedSpec> timed = take_timing(false, rows);
+  std::optional<TimeUse> use;
+  std::optional<TimedSpec> timed = take_timing(false, stage, rows, &use);
   if (!timed && bound) {
     timed = within_inherited(*bound);
     if (rows->facts.aggregated && rows->facts.keys == 2)
       rows->notes.emplace_back(
           "`top` ranks the rows within each window, and each window has only one; to rank the windows, use `sort`");
   }
-  if (timed) return finish_whole_rows(std::move(*timed), std::move(spec), rows);
+  if (timed) return PlannedVerb{finish_whole_rows(std::move(*timed), std::move(spec), rows), use};
   spec.row = rows->pack();
   spec.program = rows->take_program(used_slots(spec));
-  return top_verb(std::move(spec));
+  return PlannedVerb{top_verb(std::move(spec))};
 }
 
-StatusOr<VerbPtr> finish_dedup(DedupSpec spec, RowBuilder* rows) {
+StatusOr<PlannedVerb> finish_dedup(DedupSpec spec, const StageContext& stage, RowBuilder* rows) {
   RS_RETURN_IF_ERROR(check_window_without_aggregate("dedup", *rows));
   if (spec.keys.empty()) spec.keys.push_back(rows->line());
   if (rows->weight()) return weighted::plan_top({.keys = spec.keys, .limit = 1}, 0, rows);
-  if (spec.keep_last && rows->changes.need_weights && !rows->window())
-    return weighted::plan_upserts({.input = {.keys = spec.keys}, .expiry_micros = rows->take_expiry().value_or(0)},
-                                  rows);
-  if (std::optional<TimedSpec> timed = take_timing(true, rows))
-    return finish_whole_rows(std::move(*timed), std::move(spec), rows);
+  if (spec.keep_last && stage.needs_weights && !rows->window())
+    return PlannedVerb{
+        weighted::plan_upserts({.input = {.keys = spec.keys}, .expiry_micros = rows->take_expiry().value_or(0)}, rows)};
+  std::optional<TimeUse> use;
+  if (std::optional<TimedSpec> timed = take_timing(true, stage, rows, &use))
+    return PlannedVerb{finish_whole_rows(std::move(*timed), std::move(spec), rows), use};
   spec.row = rows->pack();
   spec.program = rows->take_program(used_slots(spec));
-  return dedup_verb(std::move(spec));
+  return PlannedVerb{dedup_verb(std::move(spec))};
 }
 }  // namespace rs

@@ -4,12 +4,14 @@
 #include <vector>
 
 #include "operators/aggregate/stats/specs.h"
+#include "operators/descriptor.h"
 #include "operators/planning/row_builder.h"
 
 namespace rs {
 // `columns` are the keys and then the aggregates. Windows put window_start and window_end before them.
-StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, RowBuilder* rows);
+StatusOr<PlannedVerb> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, const StageContext& stage,
+                                   RowBuilder* rows);
 // These two also pack the row.
-StatusOr<VerbPtr> finish_top(TopSpec spec, RowBuilder* rows);
-StatusOr<VerbPtr> finish_dedup(DedupSpec spec, RowBuilder* rows);
+StatusOr<PlannedVerb> finish_top(TopSpec spec, const StageContext& stage, RowBuilder* rows);
+StatusOr<PlannedVerb> finish_dedup(DedupSpec spec, const StageContext& stage, RowBuilder* rows);
 }  // namespace rs

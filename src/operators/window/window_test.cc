@@ -29,13 +29,14 @@ namespace {
 using Texts = std::vector<std::string>;
 constexpr int64_t kSecond = rows::kSecondMicros;
 
-StatusOr<VerbPtr> plan_stage(const std::string& stage, RowBuilder* rows) {
+StatusOr<PlannedVerb> plan_stage(const std::string& stage, RowBuilder* rows) {
   const size_t space = std::min(stage.find(' '), stage.size());
   const std::string arguments = stage.substr(std::min(space + 1, stage.size()));
   Texts argv = {stage.substr(0, space)};
   if (!arguments.empty()) argv.push_back(arguments);
-  const VerbCall call{.argv = argv, .arguments = arguments, .as_typed = true};
-  return stage.find(" over (") != stage.npos ? plan_over(call, true, rows) : find_verb(argv[0])->plan_rows(call, rows);
+  const VerbDescriptor* const verb = stage.find(" over (") != stage.npos ? over_verb_of(argv) : find_verb(argv[0]);
+  return verb->plan_rows({.argv = argv, .arguments = arguments, .as_typed = true, .context = {.lacks_end = true}},
+                         rows);
 }
 
 // The stages get JSON records, and exactly one of them is stateful.
@@ -48,7 +49,7 @@ TaskSpec timed_task(const Texts& stages) {
       TimedSpec early = *options_of<TimedSpec>(*task.fold);
       early.emits_early = true;
       task.fold = timed_verb(std::move(early));
-    } else if (const VerbPtr verb = plan_stage(stage, &rows).value()) {
+    } else if (const VerbPtr verb = plan_stage(stage, &rows).value().verb) {
       task.fold = verb;
     }
   }
@@ -495,7 +496,7 @@ TEST(WindowWords, AreAcceptedWithValidWindowsOrRefusedWithACaret) {
       continue;
     }
     ++accepted;
-    ASSERT_TRUE(plan_stage("count", &rows).value()->check().ok()) << stage;
+    ASSERT_TRUE(plan_stage("count", &rows).value().verb->check().ok()) << stage;
     ASSERT_FALSE(rows.window() || rows.expiry_micros()) << stage;
   }
   EXPECT_GT(accepted, 500u);

@@ -11,7 +11,6 @@
 #include "operators/join/timed_line.h"
 #include "operators/lines/identity/identity.h"
 #include "operators/order/sort/sort.h"
-#include "operators/over/over.h"
 #include "operators/planning/event_time.h"
 #include "operators/planning/row_builder.h"
 #include "operators/planning/run_rows.h"
@@ -161,6 +160,7 @@ class RowBinder {
     Edge output{.unique_key = from.unique_key, .key_recurs = from.key_recurs, .key_lost_at = from.key_lost_at};
     std::optional<RowBuilder> before;
     if (key_depends_on_input(stage, from)) before = builder();
+    planned_ = {};
     set_labels(stage, stage.origin ? &stage.origin->labels : nullptr);
     if (const Status status = follow(stage); !status.ok()) return at_stage(job_, stage, status);
     set_labels(stage, nullptr);
@@ -183,10 +183,9 @@ class RowBinder {
     if (stage.has_second_input()) pipeline().is_live |= pipelines_[job_.other_pipeline(stage)].is_live;
     output->has_weights = builder().weight().has_value();
     if (output->has_weights) output->deleted_at = first.deleted_at.empty() ? last.deleted_at : first.deleted_at;
-    if (output->deleted_at.empty() && builder().changes.has_deletions)
+    if (output->deleted_at.empty() && planned_.has_deletions)
       output->deleted_at = stage.is_join() && !stage.origin ? stage.argv[0] : stage.text;
-    if (output->has_weights && stage.is_join()) follow_join_key(first, last, builder(), output);
-    node().converter = std::exchange(builder().changes, {}).converter;
+    if (output->has_weights && stage.is_join()) follow_join_key(first, last, planned_.second_keys, output);
   }
 
   // Programs and the verbs that cannot delete rows take each change as a new row, as they always have.
@@ -266,6 +265,7 @@ class RowBinder {
     builder().take_window();
     builder().take_expiry();
   }
+  bool has_keys() const { return !builder().keys().empty() || !pipeline().batch_keys.empty(); }
   bool has_pending_time() const { return builder().window() || builder().expiry_micros(); }
   Status check_time_taken(const StageSpec* stage) const {
     return check_time_is_taken(job_, builder(), pipeline().time_setter, stage);
@@ -318,7 +318,7 @@ class RowBinder {
   // plain lines again, so that a branch never changes what the stages of another one mean. The same holds for
   // results that are rows only for the sake of their weights, so that a live job means what the finite one does.
   void restore_plain_lines(const StageSpec& stage) {
-    const bool is_keyed = !builder().keys().empty() || !pipeline().batch_keys.empty() || has_pending_time();
+    const bool is_keyed = has_keys() || has_pending_time();
     if (builder().is_plain() && !is_keyed) pipeline().has_only_line_verbs = !source().settings.contains("multiline");
     if (stage.is_tee()) return;
     const bool has_weights = builder().weight().has_value();
@@ -389,21 +389,19 @@ class RowBinder {
     if (builder().weight() || (plan_.stage(index_).wants_weights && verb.type != VerbType::kDistinct)) return true;
     if (job_.rules().compares_addresses && verb.type == VerbType::kFilter && tests_addresses(stage.argv)) return true;
     if (has_pending_time() || builder().inherited_window()) return true;
-    const bool has_keys = !builder().keys().empty() || !pipeline().batch_keys.empty();
-    if (verb.type == VerbType::kDistinct && stage.argv.size() == 1 && !has_keys) return false;
+    if (verb.type == VerbType::kDistinct && stage.argv.size() == 1 && !has_keys()) return false;
     // The fields of a record end at its line breaks, which line verbs do not know.
     const bool names_field =
         verb.type == VerbType::kKey || verb.type == VerbType::kFilter || verb.names_key(stage.argv);
     if (names_field && source().settings.contains("multiline")) return true;
-    return !builder().is_plain() || has_keys || is_new_on_lines(stage) ||
+    return !builder().is_plain() || has_keys() || is_new_on_lines(stage) ||
            (verb.type == VerbType::kKey && key_reaches_rows());
   }
 
   // `count` takes each plain line as its key, and a table needs that key and the count as two columns. So does
   // every aggregate of plain lines that needs weights.
   bool counts_lines_for_table(const StageSpec& stage) {
-    const bool has_keys = !builder().keys().empty() || !pipeline().batch_keys.empty();
-    if (!builder().is_plain() || has_keys || has_pending_time()) return false;
+    if (!builder().is_plain() || has_keys() || has_pending_time()) return false;
     const bool is_line_aggregate =
         stage.type() == VerbType::kAggregate && !is_new_stage(stage) && !is_new_on_lines(stage);
     if (is_line_aggregate && (builder().weight() || node().wants_weights)) return true;
@@ -434,8 +432,7 @@ class RowBinder {
                         "union: only one of its inputs has multiline=", {{"next", "give it to both"}});
     const bool has_weights = first.rows.weight() || second.rows.weight();
     for (RowBuilder* const rows : {&first.rows, &second.rows})
-      if (has_weights && !rows->weight())
-        rows->set_weight(rows->compute(rows::constant_expression(rows::Value::of_integer(1))));
+      if (has_weights && !rows->weight()) rows->set_weight(rows->compute(integer_constant(1)));
     const Status united = plan_union({&first.rows, &second.rows}, [&](size_t side, rows::Slot line) {
       pipeline_ = sides[side];
       flush(line);
@@ -493,37 +490,29 @@ class RowBinder {
     builder().read_keyed_lines(std::exchange(pipeline().batch_keys, {}));
   }
 
-  // True unless the current stage learns of the end of its input.
-  bool lacks_end() { return job_.unbounded() && !node().ends_early; }
-
-  StatusOr<VerbPtr> plan_on_rows(const StageSpec& stage, const VerbDescriptor& verb) {
-    if (stage.is_join()) {
-      Pipeline& right = pipelines_[job_.other_pipeline(stage)];
-      right.rows.changes.are_emitted = allows_weights() && right.is_live;
-      builder().changes.are_emitted = emits_changes(node());
-      return plan_join(call_of(stage), stage.second, &builder(), &right.rows);
-    }
-    builder().changes = {.are_emitted = emits_changes(node()),
-                         .need_weights = node().wants_weights,
-                         .marks_empty_groups = builder().weight() && verb.traits.stateful &&
-                                               plan_.input_of(node()).deleted_at.empty() &&
-                                               reaches_replacing_rows(plan_, node())};
-    if (verb.type == VerbType::kOver) return plan_over(call_of(stage), lacks_end(), &builder());
-    if (allows_weights() && is_temporal_filter(stage)) return plan_filter_with_now(stage);
-    return verb.plan_rows(call_of(stage), &builder());
+  StageContext context_of(const StageSpec& stage, const VerbDescriptor& verb) {
+    Pipeline* const right = stage.is_join() ? &pipelines_[job_.other_pipeline(stage)] : nullptr;
+    return {.lacks_end = job_.unbounded() && !node().ends_early,
+            .emits_changes = emits_changes(node()),
+            .needs_weights = node().wants_weights,
+            .marks_empty_groups = builder().weight() && verb.traits.stateful &&
+                                  plan_.input_of(node()).deleted_at.empty() && reaches_replacing_rows(plan_, node()),
+            .second_rows = right != nullptr ? &right->rows : nullptr,
+            .second_emits_changes = right != nullptr && allows_weights() && right->is_live};
   }
 
   // In a finite job, now() is the first whole second after its first start, so no existing row is from the future.
-  StatusOr<VerbPtr> plan_filter_with_now(const StageSpec& stage) {
+  StatusOr<PlannedVerb> plan_filter_with_now(const StageSpec& stage) {
     if (emits_changes(node())) {
       node().keeps_tasks = false;
-      return weighted::plan_temporal_filter(call_of(stage), &builder());
+      RS_ASSIGN_OR_RETURN(filter, weighted::plan_temporal_filter(call_of(stage), &builder()));
+      return PlannedVerb{.verb = filter, .has_deletions = true};
     }
     if (job_.unbounded())
       return make_error(ErrorId::kNeedsRetractions, "now() cannot filter a finite input of a live job",
                         {{"next", "move the condition after the join, or follow that input with tail:"}});
     RS_RETURN_IF_ERROR(weighted::plan_filter_at(job_.source.dates.first_start + 1, call_of(stage), &builder()));
-    return VerbPtr();
+    return PlannedVerb();
   }
 
   Status row_verb(const StageSpec& stage, const VerbDescriptor& verb) {
@@ -537,33 +526,38 @@ class RowBinder {
       read_unknown();
       return fuse();
     }
-    if (verb.type == VerbType::kSort) return sort(stage);
+    if (verb.type == VerbType::kSort) return sort(stage, verb);
     if (!verb.traits.stateful && begins_task(stage) && !node().keeps_tasks) {
       if (builder().has_work()) flush(builder().pack());
       note_first_reader(false);
     }
     const bool expires = builder().expiry_micros().has_value();
-    RS_ASSIGN_OR_RETURN(planned, plan_on_rows(stage, verb));
+    VerbCall call = call_of(stage);
+    call.context = context_of(stage, verb);
+    RS_ASSIGN_OR_RETURN(planned, allows_weights() && is_temporal_filter(stage) ? plan_filter_with_now(stage)
+                                                                               : verb.plan_rows(call, &builder()));
+    planned_ = planned;
     if (builder().slots() > rows::kMaxSlots)
       return make_error(ErrorId::kVerbUse, absl::StrCat("the job uses more than ", rows::kMaxSlots, " columns"),
                         {{"next", "use fewer columns, or split the job in two"}});
-    if (planned == nullptr) return fuse();
-    RS_CHECK(planned->traits().stateful, "a stateless stage is part of a program");
+    if (planned.verb == nullptr) return fuse();
+    RS_CHECK(planned.verb->traits().stateful, "a stateless stage is part of a program");
     note_first_reader(builder().parsed_input());
     RS_RETURN_IF_ERROR(check_time_taken(&stage));
     // Like a join, a live window function takes no updates, and must recall after a restart that its input has ended.
     const bool has_weights = builder().weight().has_value();
-    if (builder().time_use || (!has_weights && (stage.is_join() || (verb.type == VerbType::kOver && lacks_end()))))
-      node().timed = {{std::exchange(builder().time_use, {})}, expires || planned->traits().awaits_table};
-    if (!planned->traits().passes_rows && !has_weights) builder().forget_time_marks();
-    node().verb = std::move(planned);
+    if (planned.time || (!has_weights && (stage.is_join() || (verb.type == VerbType::kOver && call.context.lacks_end))))
+      node().timed = {{planned.time}, expires || planned.verb->traits().awaits_table};
+    if (!planned.verb->traits().passes_rows && !has_weights) builder().forget_time_marks();
+    node().verb = planned.verb;
+    node().converter = planned.converter;
     return stage.is_join() ? end_joined_input(stage) : Ok();
   }
 
   Status end_joined_input(const StageSpec& join) {
     Pipeline& right = pipelines_[job_.other_pipeline(join)];
     note_first_reader(&right, right.rows.parsed_input());
-    if (node().timed) node().timed->uses.push_back(right.rows.time_use);
+    if (node().timed) node().timed->uses.push_back(planned_.second_time);
     // The date of a table that only adds columns to a log says nothing about the log's year.
     const bool adds_table =
         source().format == TableFormat::kNone && job_.source_of(right.input).format != TableFormat::kNone;
@@ -577,10 +571,11 @@ class RowBinder {
     return Ok();
   }
 
-  Status sort(const StageSpec& stage) {
+  Status sort(const StageSpec& stage, const VerbDescriptor& verb) {
     builder().forget_time_marks();
-    RS_ASSIGN_OR_RETURN(line, plan_sort_keys(call_of(stage), &builder()));
-    flush(line);
+    RS_ASSIGN_OR_RETURN(prefixer, verb.plan_rows(call_of(stage), &builder()));
+    note_first_reader(builder().parsed_input());
+    emit(prefixer.verb);
     node().stand_in = sort_by_keys();
     node().after = remove_sort_keys();
     return Ok();
@@ -631,11 +626,8 @@ class RowBinder {
   // A filter of lines leaves the values of the columns as they were.
   void restore_time_marks(const RowBuilder& before) {
     if (builder().columns().size() != before.columns().size()) return;
-    for (size_t i = 0; i < before.columns().size(); ++i) {
-      const rows::Slot old_slot = before.columns()[i].slot, slot = builder().columns()[i].slot;
-      if (const std::optional<int64_t> lag = before.lag_of(old_slot)) builder().set_lag(slot, *lag);
-      if (before.is_window_bound(old_slot)) builder().set_window_bound(slot);
-    }
+    for (size_t i = 0; i < before.columns().size(); ++i)
+      builder().copy_time_marks(before, before.columns()[i].slot, builder().columns()[i].slot);
   }
 
   // The next verb only selects among unchanged records, so the program can compute its keys after it.
@@ -651,8 +643,9 @@ class RowBinder {
     RS_ASSIGN_OR_RETURN(options, stage.time.options());
     const std::string& name = stage.time.column;
     RS_ASSIGN_OR_RETURN(time, name.starts_with('(') ? compile_time({name}, &builder()) : builder().find(name));
-    const rows::EventTime step = use_event_time({.from = time.slot, .name = time.name}, options, &builder());
-    node().timed = {{std::exchange(builder().time_use, {})}};
+    std::optional<TimeUse> use;
+    const rows::EventTime step = use_event_time({.from = time.slot, .name = time.name}, options, &builder(), &use);
+    node().timed = {{use}};
     return timed_line(step, line, &builder());
   }
 
@@ -703,6 +696,7 @@ class RowBinder {
   std::vector<std::optional<bool>> parsed_next_;
   LogicalPlan& plan_;
   size_t index_ = 0;
+  PlannedVerb planned_;   // Of the current stage.
   bool unknown_ = false;  // A table has not been looked at, so its columns are not known.
 
   std::vector<RowBuilder> noted_rows_;  // With JobSpec::describes_outputs: after the source, and after each stage.

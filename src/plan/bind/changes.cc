@@ -11,7 +11,6 @@
 #include "connectors/changes.h"
 #include "operators/aggregate/stats/plan.h"
 #include "operators/join/dedup_within.h"
-#include "operators/operands.h"
 #include "operators/project/reshape/reshape.h"
 #include "operators/weighted/plan.h"
 #include "operators/weighted/temporal_filter.h"
@@ -77,8 +76,7 @@ Status bind_weight_column(RowBuilder* rows) {
   if (!column.ok())
     return make_error(ErrorId::kNoColumn, "changes=weights needs a column `weight`, which the source lacks",
                       {{"next", "add it, with 1 for an insertion and -1 for a deletion"}});
-  rows->set_weight(
-      rows->compute(rows::call_expression("change_weight", {rows::column_expression(column->slot, column->name)})));
+  rows->set_weight(rows->apply("change_weight", *column));
   return reshape::plan_drop({.argv = {}, .arguments = kWeightColumn}, rows).status();
 }
 
@@ -165,7 +163,7 @@ bool is_temporal_filter(const StageSpec& stage) {
 }
 
 Status check_zones_are_constant(const StageSpec& stage) {
-  if (stage.operands ? std::ranges::none_of(stage.operands->items, has_computed_zone, &rows::ListItem::value)
+  if (stage.operands ? std::ranges::none_of(items_of(*stage.operands), has_computed_zone, &rows::ListItem::value)
                      : !spells_computed_zone(stage.arguments))
     return Ok();
   return weighted::refuse_changes("a time zone from a column", "its rules may change before a row is deleted",
@@ -283,8 +281,7 @@ StatusOr<bool> bind_sink_changes(const SinkSpec& sink, const Edge& edge, RowBuil
       return make_error(ErrorId::kBadSink, "changes=weights adds the column `weight`, but the rows already have one",
                         {{"next", "give that column another name: rename NEW = weight"}});
     if (edge.has_weights) rows->add_step(rows::Filter{weighted::compare_weight("!=", *rows)});
-    const rows::Slot weight = edge.has_weights ? rows->weight().value()
-                                               : rows->compute(rows::constant_expression(rows::Value::of_integer(1)));
+    const rows::Slot weight = edge.has_weights ? rows->weight().value() : rows->compute(integer_constant(1));
     rows->set({.name = kWeightColumn, .slot = weight, .type = rows::Type::kInteger});
     rows->set_weight(std::nullopt);
     return false;
@@ -326,21 +323,20 @@ StatusOr<rows::Slot> signed_line(const std::vector<std::string>& key, rows::Slot
 }
 
 rows::Slot with_sign(rows::Slot json, RowBuilder* rows) {
-  const auto text = [](std::string_view sign) { return rows::constant_expression(rows::Value::of_text(sign)); };
-  rows::Expression sign = text("+");
+  rows::Expression sign = text_constant("+");
   if (rows->weight()) {
-    sign = rows::call_expression("", {weighted::compare_weight(">", *rows), text("+"), text("-")});
+    sign = rows::call_expression("", {weighted::compare_weight(">", *rows), text_constant("+"), text_constant("-")});
     sign.nodes.back().kind = rows::Node::Kind::kCase;
   }
   return rows->compute(rows::call_expression("||", {sign, rows::column_expression(json, "row")}));
 }
 
 // A left row has at most one match if the join names the whole key of the right input.
-void follow_join_key(const Edge& left, const Edge& right, const RowBuilder& rows, Edge* edge) {
+void follow_join_key(const Edge& left, const Edge& right, const std::vector<std::string>& right_keys, Edge* edge) {
   RS_CHECK(edge->has_weights, "the join has weights");
   if (!left.has_unique_rows() || !right.has_unique_rows()) return;
   std::vector<std::string> key = left.unique_key.value();
-  if (!contains_names(rows.changes.join_keys[1], right.unique_key.value())) return;
+  if (!contains_names(right_keys, right.unique_key.value())) return;
   edge->unique_key = std::move(key);
   edge->key_lost_at.clear();
 }

@@ -38,6 +38,6 @@ StatusOr<rows::Slot> signed_line(const std::vector<std::string>& key, rows::Slot
                                  RowBuilder* rows, LogicalNode* sink);
 rows::Slot with_sign(rows::Slot json, RowBuilder* rows);  // The same for rows that are upserts already.
 
-// Sets the unique key of the weighted rows of a join. `rows` describes them.
-void follow_join_key(const Edge& left, const Edge& right, const RowBuilder& rows, Edge* edge);
+// Sets the unique key of the weighted rows of a join.
+void follow_join_key(const Edge& left, const Edge& right, const std::vector<std::string>& right_keys, Edge* edge);
 }  // namespace rs

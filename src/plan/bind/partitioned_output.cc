@@ -84,11 +84,9 @@ Status resolve_period(const RowBuilder& rows, PathPiece* piece) {
       {{"next", absl::StrCat("name the column with the time, as in {created:", std::string(format), "}")}});
 }
 
-rows::Expression path_text(std::string_view text) { return rows::constant_expression(rows::Value::of_text(text)); }
-
 rows::Expression name_of_value(const JobSpec& job, const rows::Expression& value, std::string_view separator = "") {
   if (!job.rules().escapes_partition_names) return rows::call_expression("partition_name", {value});
-  return rows::call_expression("partition_part", {value, path_text(separator)});
+  return rows::call_expression("partition_part", {value, text_constant(separator)});
 }
 
 // Returns for each piece the byte that its value must not contain, or nothing. If one name holds several values, each
@@ -142,7 +140,7 @@ Status add_formatted(const JobSpec& job, const PathPiece& piece, RowBuilder* row
     if (!column.ok())
       return bad_partitions(
           absl::StrCat("{", piece.column, ":", piece.format, "}: ", report_of(column.status()).message));
-    if (&format != formats.data()) to->push_back(path_text("/"));
+    if (&format != formats.data()) to->push_back(text_constant("/"));
     to->push_back(name_of_value(job, rows::column_expression(column->slot, piece.column)));
   }
   return Ok();
@@ -150,8 +148,9 @@ Status add_formatted(const JobSpec& job, const PathPiece& piece, RowBuilder* row
 
 // Hive and DuckDB have other names for null and for the empty text. A value's own = and / are escaped.
 rows::Expression with_hive_names(rows::Expression path) {
-  path = rows::call_expression("replace", {path, path_text("=null/"), path_text("=__HIVE_DEFAULT_PARTITION__/")});
-  return rows::call_expression("replace", {path, path_text("=%empty/"), path_text("=/")});
+  path =
+      rows::call_expression("replace", {path, text_constant("=null/"), text_constant("=__HIVE_DEFAULT_PARTITION__/")});
+  return rows::call_expression("replace", {path, text_constant("=%empty/"), text_constant("=/")});
 }
 
 Status omit_partition_columns(const std::vector<PathPiece>& pieces, RowBuilder* rows) {
@@ -222,10 +221,10 @@ StatusOr<RowColumn> plan_partition(const JobSpec& job, RowBuilder* rows) {
   const std::vector<std::string> separators = job.rules().escapes_partition_names
                                                   ? value_separators(pieces, &rows->notes)
                                                   : std::vector<std::string>(pieces.size());
-  std::vector<rows::Expression> parts = {path_text("/")};
+  std::vector<rows::Expression> parts = {text_constant("/")};
   for (size_t i = 0; i < pieces.size(); ++i) {
     const PathPiece& piece = pieces[i];
-    parts.push_back(path_text(piece.text));
+    parts.push_back(text_constant(piece.text));
     if (piece.column.empty()) continue;
     RS_ASSIGN_OR_RETURN(column, rows->find(piece.column));
     if (piece.format.empty())
@@ -237,7 +236,7 @@ StatusOr<RowColumn> plan_partition(const JobSpec& job, RowBuilder* rows) {
   const rows::Expression joined = rows::call_expression("concat", parts);
   rows::Slot path = rows->compute(layout != job.sink.options.end() ? with_hive_names(joined) : joined);
   if (job.rules().escapes_partition_names && pieces.size() > 1) {
-    const rows::Expression limit = rows::constant_expression(rows::Value::of_integer(most_partition_bytes(job.sink)));
+    const rows::Expression limit = integer_constant(most_partition_bytes(job.sink));
     path = rows->compute(rows::call_expression("partition_path", {rows::column_expression(path, "partition"), limit}));
   }
   if (layout != job.sink.options.end() && layout->second == "hive")
@@ -246,8 +245,8 @@ StatusOr<RowColumn> plan_partition(const JobSpec& job, RowBuilder* rows) {
 }
 
 rows::Slot with_partition(const RowColumn& partition, rows::Slot line, RowBuilder* rows) {
-  return rows->compute(rows::call_expression("concat", {rows::column_expression(partition.slot, partition.name),
-                                                        path_text("\t"), rows::column_expression(line, "line")}));
+  return rows->compute(rows::call_expression(
+      "concat", {column_value(partition), text_constant("\t"), rows::column_expression(line, "line")}));
 }
 
 std::string partitioning_of(const JobSpec& job, std::string header) {

@@ -4,7 +4,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/join/dedup_within.h"
-#include "operators/operands.h"
 #include "operators/over/over.h"
 #include "operators/planning/event_time.h"
 #include "plan/bind/bind.h"
@@ -14,7 +13,7 @@ namespace rs {
 bool sets_time(const StageSpec& stage) { return stage.type() && sets_time(*stage.type()); }
 
 bool follows_arrival(const StageSpec& stage) {
-  if (stage.operands) return stage.type() == VerbType::kWindow && stage.operands->items.empty();
+  if (stage.operands) return stage.type() == VerbType::kWindow && items_of(*stage.operands).empty();
   const auto has_word = [&](std::string_view wanted) {
     StageWord word = next_stage_word(stage.arguments, 0);
     while (!word.text.empty() && word.text != wanted) word = next_stage_word(stage.arguments, word.end());

@@ -71,7 +71,7 @@ StatusOr<std::vector<std::string>> key_for_sink(const Edge& edge, const SinkSpec
 void spell_non_finite_keys(const std::vector<std::string>& key, RowBuilder* rows) {
   constexpr std::string_view kSpelled = "if(typeof(key) = 'float' and not isfinite(key), cast(key as text), key)";
   for (const std::string& name : key) {
-    const RowColumn* const found = fixed_column(*rows, name);
+    const RowColumn* const found = rows->named_columns().find(name);
     if (found == nullptr || found->type.value_or(rows::Type::kFloat) != rows::Type::kFloat) continue;
     RowColumn column = *found;
     const rows::Scope scope{.column = [&](const rows::Syntax&) { return rows::BoundColumn{.slot = column.slot}; },

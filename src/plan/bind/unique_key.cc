@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "operators/join/dedup_within.h"
-#include "operators/operands.h"
 #include "operators/program_traits.h"
 #include "plan/syntax/spelling.h"
 #include "rows/expr/syntax.h"
@@ -68,8 +67,8 @@ bool assigns_name(const StageSpec& stage, const std::string& name) {
 void follow_projection(const StageSpec& stage, const RowBuilder& before, const RowBuilder& after, Edge* edge) {
   RS_CHECK(edge->unique_key.has_value(), "there is a key to follow");
   for (std::string& name : *edge->unique_key) {
-    const RowColumn* const old = fixed_column(before, name);
-    const RowColumn* const named = fixed_column(after, name);
+    const RowColumn* const old = before.named_columns().find(name);
+    const RowColumn* const named = after.named_columns().find(name);
     if (old == nullptr) {
       const bool is_removed = before.has_column(name) && !after.has_column(name);
       if (after.is_open() ? named != nullptr || is_removed : named == nullptr || assigns_name(stage, name))
@@ -83,13 +82,8 @@ void follow_projection(const StageSpec& stage, const RowBuilder& before, const R
 }
 }  // namespace
 
-const RowColumn* fixed_column(const RowBuilder& rows, const std::string& name) {
-  const auto found = std::ranges::find(rows.columns(), name, &RowColumn::name);
-  return found == rows.columns().end() ? nullptr : &*found;
-}
-
 bool is_result_column(const RowBuilder& rows, const std::string& name) {
-  return rows.is_open() ? name.find_first_of(".[") == std::string::npos : fixed_column(rows, name) != nullptr;
+  return rows.is_open() ? name.find_first_of(".[") == std::string::npos : rows.named_columns().find(name) != nullptr;
 }
 
 bool key_depends_on_input(const StageSpec& stage, const Edge& input) {

@@ -17,7 +17,6 @@ bool key_depends_on_input(const StageSpec& stage, const Edge& input);
 void follow_unique_key(const StageSpec& stage, const std::optional<RowBuilder>& before, const RowBuilder& after,
                        Edge* edge);
 
-const RowColumn* fixed_column(const RowBuilder& rows, const std::string& name);  // Null if there is none.
 // True if a key can have this name. In records it must be a member, and not a part of one.
 bool is_result_column(const RowBuilder& rows, const std::string& name);
 }  // namespace rs

@@ -95,10 +95,10 @@ Status bind_view_sink(const JobSpec& job, const Edge& edge, const SinkRows& rows
     RS_RETURN_IF_ERROR(define_keys(sink, edge, columns, &layout->view));
     note_untyped_columns(sink.path, columns, &builder);
   }
-  const auto text = [](std::string_view words) { return rows::constant_expression(rows::Value::of_text(words)); };
   const rows::Expression weight =
-      builder.weight() ? rows::call_expression("||", {rows::column_expression(*builder.weight(), "weight"), text(" ")})
-                       : text("1 ");
+      builder.weight()
+          ? rows::call_expression("||", {rows::column_expression(*builder.weight(), "weight"), text_constant(" ")})
+          : text_constant("1 ");
   builder.set_weight(std::nullopt);
   rows.flush(
       builder.compute(rows::call_expression("||", {weight, rows::column_expression(builder.json(true), "row")})));

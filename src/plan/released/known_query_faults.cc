@@ -65,7 +65,8 @@ std::vector<std::string> known_query_faults(const JobSpec& job, const Graph& gra
   const std::string bound = R"(\S* (\) |:: interval |\* \S+ |\( \S+ )*(preceding|following) )";
   const bool has_zone = has(R"(set time ?zone (= |to )?'([^u]|u[^t]))");
   const auto indexes_text = [](const StageSpec& stage) {
-    return stage.operands && std::ranges::any_of(stage.operands->items, has_subscript_of_text, &rows::ListItem::value);
+    return stage.operands &&
+           std::ranges::any_of(items_of(*stage.operands), has_subscript_of_text, &rows::ListItem::value);
   };
   std::vector<std::string> faults;
   if (!rules.has_calendar_frames && has("(mon|quarter|year)" + bound))

@@ -6,9 +6,9 @@
 #include "base/rules.h"
 #include "codecs/message_types.h"
 #include "format/parquet/options.h"
-#include "operators/operands.h"
 #include "plan/query.h"
 #include "plan/released/known_faults.h"
+#include "plan/syntax/spelling.h"
 #include "rows/value/convert.h"
 
 namespace rs {
@@ -21,9 +21,7 @@ bool has_table_call(const rows::Syntax& tree, const TableCallTest& test) {
 }
 
 bool has_table_call(const StageSpec& stage, const TableCallTest& test) {
-  const std::vector<rows::ListItem> items =
-      stage.operands ? stage.operands->items
-                     : rows::parse_list(stage.arguments).value_or(std::vector<rows::ListItem>());
+  const std::vector<rows::ListItem> items = items_of(call_of(stage)).value_or(std::vector<rows::ListItem>());
   return std::ranges::any_of(items, [&](const rows::ListItem& item) { return has_table_call(item.value, test); });
 }
 

@@ -10,9 +10,9 @@
 
 #include "base/rules.h"
 #include "operators/aggregate/stats/aggregate_table.h"
-#include "operators/operands.h"
 #include "plan/query.h"
 #include "plan/released/known_faults.h"
+#include "plan/syntax/spelling.h"
 #include "rows/expr/blob_calls.h"
 #include "rows/functions/function.h"
 #include "rows/value/times.h"
@@ -30,9 +30,7 @@ class ValueFaultFinder {
   }
 
   void add_stage(const StageSpec& stage) {
-    const std::vector<rows::ListItem> items =
-        stage.operands ? stage.operands->items
-                       : rows::parse_list(stage.arguments).value_or(std::vector<rows::ListItem>());
+    const std::vector<rows::ListItem> items = items_of(call_of(stage)).value_or(std::vector<rows::ListItem>());
     is_sql_ = stage.origin != nullptr;
     for (const rows::ListItem& item : items) {
       visit(item.value);

@@ -18,7 +18,7 @@ void add_expression_names(const StageSpec& stage, std::vector<std::string>* name
   if (stage.type() == VerbType::kTop) text.remove_prefix(std::min(text.find(' '), text.size()));
   const std::string condition = "(" + stage.arguments + ")";
   size_t end = 0;
-  const auto items = stage.operands ? stage.operands->items
+  const auto items = stage.operands ? items_of(*stage.operands)
                                     : rows::parse_list(stage.type() == VerbType::kFilter ? condition : text, &end);
   for (const rows::ListItem& item : items.value_or(std::vector<rows::ListItem>())) {
     for (const rows::Syntax* column : rows::columns_in(item.value))

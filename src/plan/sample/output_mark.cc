@@ -32,11 +32,10 @@ std::vector<RowColumn> with_one_decimal_mark(const JobSpec& job, RowBuilder* row
   // Every member of JSON has the mark kPoint, whether it holds numbers or not.
   const bool has_comma =
       !separates_by_comma && writes(DecimalMark::kComma) && (reads_json || !writes(DecimalMark::kPoint));
-  const rows::Expression mark = rows::constant_expression(rows::Value::of_text(has_comma ? "," : "."));
+  const rows::Expression mark = text_constant(has_comma ? "," : ".");
   for (RowColumn& column : columns) {
     if (!may_hold_numbers(column) || column.mark == (has_comma ? DecimalMark::kComma : DecimalMark::kPoint)) continue;
-    column.slot = rows->compute(
-        rows::call_expression("with_decimal_mark", {rows::column_expression(column.slot, column.name), mark}));
+    column.slot = rows->compute(rows::call_expression("with_decimal_mark", {column_value(column), mark}));
   }
   return columns;
 }

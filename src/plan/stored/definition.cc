@@ -30,7 +30,6 @@ struct StoredNode {
 struct StoredOrigin {
   uint32_t script = 0;
   StageOrigin origin = {};
-  std::optional<Operands> operands = {};
 };
 struct StoredQuery {
   std::vector<QueryScript> scripts;
@@ -191,15 +190,6 @@ bool rebuild_trees(std::vector<StoredNode> nodes, std::vector<rows::ListItem>* i
   return true;
 }
 
-template <class Number>
-uint64_t plus_one(std::optional<Number> number) {
-  return number ? static_cast<uint64_t>(*number) + 1 : 0;
-}
-
-template <class Number>
-void set_minus_one(uint64_t stored, std::optional<Number>* number) {
-  if (stored > 0) *number = static_cast<Number>(stored - 1);
-}
 }  // namespace
 
 template <class Copier>
@@ -217,51 +207,57 @@ template <class Copier>
 void copy_fields(Copier& copier, rows::ListItem& item, stored::ListItem& message) {
   std::string name = item.name.value_or("");
   bool is_named = item.name.has_value();
-  uint64_t direction = plus_one(item.descending);
   RS_COPY_VALUE(name, name);
   RS_COPY_VALUE(is_named, is_named);
-  RS_COPY_VALUE(direction, direction);
+  RS_COPY_VALUE(item.descending, direction);
   if (is_named) item.name = std::move(name);
-  set_minus_one(direction, &item.descending);
 }
 
 template <class Copier>
+void copy_fields(Copier& copier, TimeOptions& options, stored::StageOperands& message) {
+  RS_COPY_VALUE(options.delay_micros, delay_micros);
+  RS_COPY_VALUE(options.idle_micros, idle_micros);
+}
+
+// For loading, `operands` must already be of the kind that the verb takes.
+template <class Copier>
 void copy_fields(Copier& copier, Operands& operands, stored::StageOperands& message) {
+  if (auto* const limit = std::get_if<LimitArguments>(&operands)) {
+    RS_COPY_VALUE(limit->limit, limit);
+    RS_COPY_VALUE(limit->offset, offset);
+  } else if (auto* const top = std::get_if<TopArguments>(&operands)) {
+    RS_COPY_VALUE(top->limit, limit);
+    RS_COPY_VALUE(top->has_ties, has_ties);
+  } else if (auto* const over = std::get_if<OverArguments>(&operands)) {
+    copy_fields(copier, over->options, message);
+    RS_COPY_VALUE(over->takes_any_order, takes_any_order);
+  } else if (auto* const window = std::get_if<WindowArguments>(&operands)) {
+    copy_fields(copier, window->time_options, message);
+    RS_COPY_VALUE(window->is_session, is_session);
+    RS_COPY_VALUE(window->is_cumulative, is_cumulative);
+    RS_COPY_VALUE(window->size.text, size);
+    RS_COPY_VALUE(window->step.text, step);
+    std::map<std::string, std::string> options;
+    for (const auto& [name, value] : window->options) options[name] = value.text;
+    copy_words(copier, &options, message.mutable_options());
+    for (const auto& [name, value] : options) window->options[name].text = value;
+  } else if (auto* const join = std::get_if<JoinArguments>(&operands)) {
+    copy_fields(copier, join->options, message);
+    RS_COPY_VALUE(choice(join->type, JoinType::kAnti), join_type);
+    RS_COPY_VALUE(choice(join->as_of, AsOf::kNow), as_of);
+    RS_COPY_VALUE(join->stores_right, stores_right);
+    RS_COPY_VALUE(join->within_micros, within_micros);
+    RS_COPY_VALUE(join->expiry_micros, expiry_micros);
+    RS_COPY_VALUE(join->takes_any_order, takes_any_order);
+    RS_COPY_VALUE(join->deletes, deletes);
+  }
+  std::vector<rows::ListItem> items = items_of(operands);
   std::vector<StoredNode> nodes;
-  for (const rows::ListItem& item : operands.items) flatten_tree(item.value, &nodes);
-  uint64_t limit = plus_one(operands.limit), within = plus_one(operands.within_micros),
-           delay = plus_one(operands.delay_micros), expiry = plus_one(operands.expiry_micros),
-           idle = plus_one(operands.idle_micros);
-  RS_COPY_MESSAGES(operands.items, items);
+  for (const rows::ListItem& item : items) flatten_tree(item.value, &nodes);
+  RS_COPY_MESSAGES(items, items);
   RS_COPY_MESSAGES(nodes, nodes);
-  RS_COPY_VALUE(limit, limit);
-  RS_COPY_VALUE(operands.offset, offset);
-  RS_COPY_VALUE(operands.has_ties, has_ties);
-  auto join_type = static_cast<uint32_t>(operands.join_type);
-  RS_COPY_VALUE(join_type, join_type);
-  operands.join_type = static_cast<JoinType>(std::min<uint32_t>(join_type, UINT8_MAX));
-  RS_COPY_VALUE(operands.stores_right, stores_right);
-  RS_COPY_VALUE(within, within_micros);
-  RS_COPY_VALUE(delay, delay_micros);
-  RS_COPY_VALUE(operands.takes_any_order, takes_any_order);
-  RS_COPY_VALUE(operands.is_session, is_session);
-  RS_COPY_VALUE(operands.size, size);
-  RS_COPY_VALUE(operands.step, step);
-  auto as_of = static_cast<uint32_t>(operands.as_of);
-  RS_COPY_VALUE(as_of, as_of);
-  operands.as_of = static_cast<AsOf>(std::min<uint32_t>(as_of, UINT8_MAX));
-  RS_COPY_VALUE(expiry, expiry_micros);
-  RS_COPY_VALUE(idle, idle_micros);
-  RS_COPY_VALUE(operands.is_cumulative, is_cumulative);
-  RS_COPY_VALUE(operands.deletes, deletes);
-  copy_words(copier, &operands.options, message.mutable_options());
-  if (Copier::saves) return;
-  copier.is_valid &= rebuild_trees(std::move(nodes), &operands.items);
-  set_minus_one(limit, &operands.limit);
-  set_minus_one(within, &operands.within_micros);
-  set_minus_one(delay, &operands.delay_micros);
-  set_minus_one(expiry, &operands.expiry_micros);
-  set_minus_one(idle, &operands.idle_micros);
+  if (!Copier::saves)
+    copier.is_valid &= rebuild_trees(std::move(nodes), &items) && set_items(std::move(items), &operands);
 }
 
 template <class Copier>
@@ -271,7 +267,6 @@ void copy_fields(Copier& copier, StoredOrigin& each, stored::Origin& message) {
   RS_COPY_VALUE(each.origin.text, text);
   copy_words(copier, &each.origin.labels, message.mutable_labels());
   copy_words(copier, &each.origin.results, message.mutable_results());
-  RS_COPY_OPTIONAL(each.operands, operands);
 }
 
 template <class Copier>
@@ -302,7 +297,19 @@ void copy_fields(Copier& copier, StoredQuery& query, stored::Query& message) {
 
 namespace {
 template <bool kSaves>
-struct DefinitionCopier : MessageCopier<DefinitionCopier<kSaves>, kSaves> {};
+struct DefinitionCopier : MessageCopier<DefinitionCopier<kSaves>, kSaves> {
+  using MessageCopier<DefinitionCopier, kSaves>::to_plain, MessageCopier<DefinitionCopier, kSaves>::from_plain;
+  // A number that may be absent is stored plus one.
+  template <class Number>
+  static uint64_t to_plain(const std::optional<Number>& number) {
+    return number ? static_cast<uint64_t>(*number) + 1 : 0;
+  }
+  template <class Number>
+  void from_plain(const uint64_t& plain, std::optional<Number>& number) {
+    if (plain > 0) number = static_cast<Number>(plain - 1);
+    if constexpr (std::is_signed_v<Number>) this->is_valid &= number.value_or(0) >= 0;
+  }
+};
 
 Status damaged_definition() { return make_error(ErrorId::kStateDamaged, "could not decode the definition of the job"); }
 
@@ -390,14 +397,17 @@ std::string encode_query(const QueryFacts& facts) {
     if (is_new) query.scripts.push_back(*origin->script);
     stored = {number->second, *origin};
   }
-  for (size_t i = 0; i < facts.operands.size(); ++i)
-    if (facts.operands[i]) query.origins.at(i).operands = *facts.operands[i];
   for (const auto& [source, columns] : facts.query->sampled_types) query.sampled_types.push_back(columns.named(source));
   query.listed_text = facts.query->listed_text;
   query.start = facts.query->start;
   query.tables = facts.query->tables;
   stored::Query message;
   DefinitionCopier<true>().message(query, message);
+  for (size_t i = 0; i < facts.operands.size(); ++i) {
+    if (facts.operands[i] == nullptr) continue;
+    Operands operands = *facts.operands[i];
+    DefinitionCopier<true>().message(operands, *message.mutable_origins(static_cast<int>(i))->mutable_operands());
+  }
   return message.SerializeAsString();
 }
 
@@ -405,17 +415,24 @@ Status decode_query(std::string_view bytes, JobSpec* job) {
   if (bytes.empty()) return Ok();
   stored::Query message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return damaged_definition();
+  if (message.origins_size() != std::ssize(job->stages)) return damaged_definition();
+  QueryFacts facts;
+  for (stored::Origin& origin : *message.mutable_origins()) {
+    std::optional<Operands> operands =
+        origin.has_operands() ? operands_for(job->stages[facts.operands.size()]) : std::nullopt;
+    if (origin.has_operands() && !operands) return damaged_definition();
+    if (operands) RS_RETURN_IF_ERROR(load_definition_part(origin.mutable_operands(), &*operands));
+    facts.operands.push_back(operands ? std::make_shared<const Operands>(*std::move(operands)) : nullptr);
+    origin.clear_operands();
+  }
   StoredQuery query;
   RS_RETURN_IF_ERROR(load_definition_part(&message, &query));
-  if (query.origins.size() != job->stages.size()) return damaged_definition();
   std::vector<std::shared_ptr<const QueryScript>> scripts;
   for (QueryScript& script : query.scripts) scripts.push_back(std::make_shared<const QueryScript>(std::move(script)));
   JobQuery types{.listed_text = query.listed_text, .start = query.start, .tables = std::move(query.tables)};
   for (const DataType& columns : query.sampled_types) types.sampled_types[columns.name] = columns.named("");
-  QueryFacts facts{.query = std::make_shared<const JobQuery>(std::move(types))};
-  for (auto& [script, origin, operands] : query.origins) {
-    if (operands && !fits_verb(*operands, job->stages[facts.origins.size()])) return damaged_definition();
-    facts.operands.push_back(operands ? std::make_shared<const Operands>(*std::move(operands)) : nullptr);
+  facts.query = std::make_shared<const JobQuery>(std::move(types));
+  for (auto& [script, origin] : query.origins) {
     if (script > scripts.size() || (script > 0 && origin.offset > scripts[script - 1]->text.size()))
       return damaged_definition();
     if (script > 0) origin.script = scripts[script - 1];

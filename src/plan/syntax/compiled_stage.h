@@ -7,11 +7,11 @@
 #include "plan/job.h"
 
 namespace rs {
-// True if a stage of this verb can have these operands. It checks those that come from a file or a request.
-bool fits_verb(const Operands& operands, const StageSpec& stage);
+// Returns empty operands of the kind that the stage's verb takes, if it takes any.
+std::optional<Operands> operands_for(const StageSpec& stage);
 
-// Gives the stage these operands, and prints its words. REQUIRES: fits_verb().
+// Gives the stage these operands, and prints its words. REQUIRES: they are of that kind.
 void set_operands(Operands operands, StageSpec* stage);
 StageSpec compiled_stage(std::string verb, Operands operands);
-std::string time_options(const Operands& operands);  // Its delay= and idle=, each after a space.
+std::string time_options(const TimeOptions& options);  // Its delay= and idle=, each after a space.
 }  // namespace rs

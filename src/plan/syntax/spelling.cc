@@ -124,7 +124,8 @@ VerbCall call_of(const StageSpec& stage) {
           .arguments = stage.arguments,
           .as_typed = stage.as_typed,
           .table = stage.table.get(),
-          .operands = stage.operands.get()};
+          .operands = stage.operands.get(),
+          .second = stage.second};
 }
 
 bool is_new_stage(const StageSpec& stage) {

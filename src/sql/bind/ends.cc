@@ -295,7 +295,7 @@ std::vector<Edge::Column> members_beside_blobs(JobSpec job, const Source& source
   }
   if (names.empty()) return {};
   names.insert(source.names.begin(), source.names.end());
-  Operands list;
+  ColumnArguments list;
   for (const std::string& name : names)
     if (!name.empty() && name.find('`') == name.npos) list.items.push_back({rows::column_syntax({name}, true)});
   if (list.items.empty()) return {};

@@ -161,7 +161,7 @@ Pipeline Emitter::emit_once(const Relation& relation) {
     rows.filter(all_of(relation.conditions), relation.at);
   } else if (relation.kind == kLimit) {
     narrow(relation, &rows);
-    rows.add("limit", {.limit = relation.limit, .offset = relation.offset}, relation.at,
+    rows.add("limit", LimitArguments{relation.limit, relation.offset}, relation.at,
              absl::StrCat("LIMIT ", relation.limit ? absl::StrCat(*relation.limit) : "ALL",
                           relation.offset > 0 ? absl::StrCat(" OFFSET ", relation.offset) : ""));
   } else if (relation.kind == kSort) {
@@ -251,7 +251,7 @@ Pipeline Emitter::recursion(const Relation& relation) {
   if (!others.empty()) add("while", {all_of(others)});
   if (relation.is_distinct) add("once", {});
   add("rounds", {integer_expr(static_cast<int64_t>(relation.limit.value_or(0)))});
-  rows.add("recurse", {.items = std::move(items)}, relation.at, "WITH RECURSIVE");
+  rows.add("recurse", ListArguments{std::move(items)}, relation.at, "WITH RECURSIVE");
   rows.reset(results);
   states_[&relation] = relation.is_distinct ? "all rows" : "its input, and the rows of two rounds";
   return rows;
@@ -264,6 +264,7 @@ void Emitter::unnest(const Relation& relation, Pipeline* rows) {
   std::vector<Selected> columns = rows->keep(others);
   columns.push_back({element.value, element.id});
   rows->select(&columns, relation.at);
-  rows->add("unnest", {.items = {{columns.back().column()}}}, relation.at, wording_.of(builder_.column(element.id)));
+  rows->add("unnest", ListArguments{{{columns.back().column()}}}, relation.at,
+            wording_.of(builder_.column(element.id)));
 }
 }  // namespace rs::sql

@@ -107,8 +107,8 @@ Pipeline Emitter::temporal_join(const Relation& relation) {
   }
   convert_keys(relation, &split);
   if (split.keys.empty()) split.keys.emplace_back(integer_expr(1), integer_expr(1));
-  Operands operands{
-      .join_type = type_of_verb(relation.join), .as_of = relation.as_of, .deletes = relation.has_deletions};
+  JoinArguments operands{
+      .type = type_of_verb(relation.join), .as_of = relation.as_of, .deletes = relation.has_deletions};
   states_[&relation] = has_changing_table ? "the rows of the table" : "all rows of the table, WITHOUT BOUND";
   if (relation.as_of == AsOf::kNow && has_changing_events)
     builder_.fail(relation.at, "AS OF proctime() cannot take rows that change on its left",
@@ -128,8 +128,8 @@ Pipeline Emitter::temporal_join(const Relation& relation) {
       operands.takes_any_order = has_other_time;
       note_unbounded_state(relation, "all rows of both inputs", "an ASOF JOIN whose result changes");
     } else {
-      operands.delay_micros = std::max(declared_delay(event_time), declared_delay(version_time));
-      operands.idle_micros = idle_timeout(relation);
+      operands.options.delay_micros = std::max(declared_delay(event_time), declared_delay(version_time));
+      operands.options.idle_micros = idle_timeout(relation);
       states_[&relation] = "the versions that later rows can need, and the rows that wait for the table";
     }
   }
@@ -144,9 +144,12 @@ Pipeline Emitter::temporal_join(const Relation& relation) {
   if (relation.partition.size() > 1) of_right.push_back({.value = relation.partition[1], .name = kDeletionTimeColumn});
   left.select(&of_left, relation.at);
   right.select(&of_right, relation.at, left.names());
-  for (const auto& [a, b] : places)
-    operands.items.insert(operands.items.end(), {{of_left[a].column()}, {of_right[b].column()}});
-  if (!relation.partition.empty()) operands.items.push_back({of_right[ends].column()});
+  for (const auto& [a, b] : places) operands.keys.push_back({StageWord{of_left[a].name}, StageWord{of_right[b].name}});
+  if (has_versions(relation.as_of)) {
+    operands.time = operands.keys.back();
+    operands.keys.pop_back();
+  }
+  if (!relation.partition.empty()) operands.ends = StageWord{of_right[ends].name};
   left.link(compiled_stage("join", std::move(operands)), right, relation.at,
             absl::StrCat(absl::AsciiStrToUpper(join_name(relation.join)), " AS OF ",
                          relation.order.empty() ? "proctime()" : wording_.of(relation.order[0].value)));

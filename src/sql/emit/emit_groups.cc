@@ -133,7 +133,7 @@ void Emitter::add_key(const std::vector<size_t>& keys, const std::vector<Selecte
     values.push_back(columns[key].value);
   }
   if (names.empty()) return;
-  rows->add("by", {.items = std::move(names)}, first_place(values, relation.at),
+  rows->add("by", ColumnArguments{std::move(names)}, first_place(values, relation.at),
             (relation.kind == Relation::Kind::kAggregate ? "GROUP BY " : "PARTITION BY ") + wording_.of(values));
 }
 
@@ -141,17 +141,17 @@ void Emitter::open_window(const Relation& windows, const Selected* time, Pipelin
   const TimeWindow& window = windows.window;
   const bool is_cumulative = window.kind == TimeWindow::Kind::kCumulate;
   const bool has_step = is_cumulative || window.kind == TimeWindow::Kind::kHop;
-  Operands operands{.is_session = window.kind == TimeWindow::Kind::kSession,
-                    .is_cumulative = is_cumulative,
-                    .size = window.size,
-                    .step = has_step ? window.step : "",
-                    .options = window.options};
-  if (time != nullptr) operands.items = {{time->column()}};
+  WindowArguments operands{.is_session = window.kind == TimeWindow::Kind::kSession,
+                           .is_cumulative = is_cumulative,
+                           .size = StageWord{window.size}};
+  if (has_step) operands.step.text = window.step;
+  for (const auto& [name, value] : window.options) operands.options[name].text = value;
+  if (time != nullptr) operands.time = rows::ListItem{time->column()};
   if (time != nullptr && !window.options.contains("delay"))
-    operands.delay_micros = declared_delay(windows.order[0].value);
+    operands.time_options.delay_micros = declared_delay(windows.order[0].value);
   if (const std::optional<int64_t> idle = idle_timeout(windows);
       idle && time != nullptr && !flows_.at(windows.input().get()).is_time(windows.order[0].value))
-    operands.options.try_emplace("idle", *idle == 0 ? "off" : rows::duration_literal(*idle));
+    operands.options.try_emplace("idle", StageWord{*idle == 0 ? "off" : rows::duration_literal(*idle)});
   constexpr const char* kFunctions[] = {"tumble(", "hop(", "session(", "cumulate("};
   rows->add("window", std::move(operands), windows.at,
             absl::StrCat(kFunctions[static_cast<size_t>(window.kind)],
@@ -197,7 +197,7 @@ Pipeline Emitter::aggregate(const Relation& relation) {
     results.push_back({builder_.column(*columns[key].id), columns[key].id, columns[key].name});
   rows.reset(results);
   if (relation.is_live && !ends && is_first_of_key) {
-    rows.add("dedup", {}, relation.at, "DISTINCT");
+    rows.add("dedup", ListArguments(), relation.at, "DISTINCT");
     return rows;
   }
   std::vector<rows::ListItem> items;
@@ -210,7 +210,7 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   if (items.empty())
     items.push_back(
         {rows::call_syntax("count", {}), rows.add_column(builder_.new_column("count", types::kBigint).column)});
-  rows.add("stats", {.items = std::move(items)}, relation.at,
+  rows.add("stats", ListArguments{std::move(items)}, relation.at,
            calls.empty() ? "DISTINCT" : wording_.of(results_of(calls, builder_)));
   for (const Output& key : relation.outputs)
     if (const std::optional<std::string> name = bound_name(key.value, windows))
@@ -245,8 +245,8 @@ Pipeline Emitter::top(const Relation& relation) {
     states_[&relation] = "the first rows of every key, WITHOUT BOUND";
   if (windows != nullptr) open_window(*windows, time ? &columns[*time] : nullptr, &rows);
   add_key(keys, columns, relation, &rows);
-  rows.add("top", {.items = order_items(relation.order, rows), .limit = relation.limit, .has_ties = relation.has_ties},
-           relation.at, absl::StrCat("ORDER BY ", wording_.of(relation.order), " LIMIT ", *relation.limit));
+  rows.add("top", TopArguments{order_items(relation.order, rows), relation.limit, relation.has_ties}, relation.at,
+           absl::StrCat("ORDER BY ", wording_.of(relation.order), " LIMIT ", *relation.limit));
   if (windows == nullptr) return rows;
   rows.read_as(windows->window.start, rows::column_syntax({"window_start"}));
   rows.read_as(windows->window.end, rows::column_syntax({"window_end"}));
@@ -260,7 +260,7 @@ void Emitter::sort(const Relation& relation, Pipeline* rows) {
   if (relation.is_live && builder_.has_live_source) return sort_by_event_time(relation, rows);
   states_[&relation] = "all rows";
   narrow(*relation.input(), rows);
-  rows->add("sort", {.items = order_items(relation.order, *rows)}, relation.at,
+  rows->add("sort", ListArguments{order_items(relation.order, *rows)}, relation.at,
             "ORDER BY " + wording_.of(relation.order));
 }
 
@@ -280,11 +280,11 @@ void Emitter::sort_by_event_time(const Relation& relation, Pipeline* rows) {
   rows->select(&columns, relation.at);
   std::vector<rows::Syntax> ordered;
   const Call number{.id = builder_.new_column("row_number", types::kBigint).column, .function = "row_number"};
-  Operands operands{
+  OverArguments operands{
       .items = {{PreparedCall{&number}.over(order_keys(relation, order, columns, true, &ordered), columns, *rows),
                  rows->add_column(number.id)}},
-      .delay_micros = declared_delay(time)};
-  if (!flows_.at(relation.input().get()).is_time(time)) operands.idle_micros = idle_timeout(relation);
+      .options = {declared_delay(time)}};
+  if (!flows_.at(relation.input().get()).is_time(time)) operands.options.idle_micros = idle_timeout(relation);
   states_[&relation] = "the rows that wait for the watermark";
   rows->add("set", std::move(operands), relation.at, "ORDER BY " + wording_.of(relation.order));
 }
@@ -316,12 +316,12 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   std::vector<rows::Syntax> ordered;
   const std::vector<rows::OrderKey> ordering =
       order_keys(relation, order, columns, is_endless && !takes_any_order, &ordered);
-  Operands operands{.takes_any_order = takes_any_order};
+  OverArguments operands{.takes_any_order = takes_any_order};
   for (const PreparedCall& each : calls)
     operands.items.push_back({each.over(ordering, columns, *rows), rows->add_column(each.call->id)});
   if (!takes_any_order && is_endless && !order.empty()) {
-    operands.delay_micros = declared_delay(relation.order[0].value);
-    if (!flow.is_time(relation.order[0].value)) operands.idle_micros = idle_timeout(relation);
+    operands.options.delay_micros = declared_delay(relation.order[0].value);
+    if (!flow.is_time(relation.order[0].value)) operands.options.idle_micros = idle_timeout(relation);
   }
   rows->add("set", std::move(operands), relation.at,
             absl::StrCat(wording_.of(results_of(calls, builder_)), " OVER (", order.empty() ? "" : "ORDER BY ",

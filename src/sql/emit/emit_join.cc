@@ -87,7 +87,7 @@ std::pair<Expr, Expr> Emitter::key_of_cross_join(const Relation& join, Pipeline*
   std::vector<Selected> columns = copies.keep(needed(repeated));
   columns.push_back({numbers_below(kCrossJoinParts), part.column});
   copies.select(&columns, join.at);
-  copies.add("unnest", {.items = {{columns.back().column()}}}, join.at, "repeat the rows for CROSS JOIN");
+  copies.add("unnest", ListArguments{{{columns.back().column()}}}, join.at, "repeat the rows for CROSS JOIN");
   std::vector<Expr> values;
   for (const ColumnId id : needed(spread)) values.push_back(builder_.column(id));
   const Expr hash = call_expr("%", types::kBigint,
@@ -129,7 +129,8 @@ std::string Emitter::join_words(const Relation& join) const {
 }
 
 // Describes the state for EXPLAIN, and applies the time to live to the inputs that only append.
-void Emitter::bound_state(const Relation& join, const std::optional<TimeBound>& bound, bool waits, Operands* operands) {
+void Emitter::bound_state(const Relation& join, const std::optional<TimeBound>& bound, bool waits,
+                          JoinArguments* operands) {
   const Relation &left = *join.inputs[0], &right = *join.inputs[1];
   if (bound && !changes(left) && !changes(right)) {
     states_[&join] = "the rows of the last " + rows::duration_literal(bound->within_micros);
@@ -155,7 +156,7 @@ Pipeline Emitter::join(const Relation& relation) {
   const bool is_inner = type == JoinType::kInner;
   const bool waits = !is_inner && builder_.may_wait_for_right(relation) && !(emits_pairs(type) && split.others.empty());
   const std::optional<TimeBound> bound = waits ? std::nullopt : time_bound(relation, left_flow, right_flow, &split);
-  Operands operands{.join_type = type};
+  JoinArguments operands{.type = type};
   bound_state(relation, bound, waits, &operands);
   // Lowering leaves such a join only if only_appends() holds for both inputs, so the planner must agree.
   const bool decides_once = !is_inner && !waits && !(emits_pairs(type) && split.others.empty());
@@ -190,17 +191,17 @@ Pipeline Emitter::join(const Relation& relation) {
     places.emplace_back(Pipeline::include(a, &of_left), Pipeline::include(b, &of_right));
   left.select(&of_left, relation.at);
   right.select(&of_right, relation.at, left.names());
-  for (const auto& [a, b] : places)
-    operands.items.insert(operands.items.end(), {{of_left[a].column()}, {of_right[b].column()}});
+  for (const auto& [a, b] : places) operands.keys.push_back({StageWord{of_left[a].name}, StageWord{of_right[b].name}});
   if (bound) {
     operands.within_micros = bound->within_micros;
-    operands.delay_micros = bound->delay_micros;
-    operands.idle_micros = idle_timeout(relation);
+    operands.options = {bound->delay_micros, idle_timeout(relation)};
+    operands.time = operands.keys.back();
+    operands.keys.pop_back();
   } else {
     operands.stores_right =
         builder_.optimizes && !relation.is_live && relation.inputs[1]->rows <= relation.inputs[0]->rows;
   }
-  if (!is_inner && !split.others.empty()) operands.items.push_back({left.syntax_of_pair(all_of(split.others), right)});
+  if (!is_inner && !split.others.empty()) operands.condition = left.syntax_of_pair(all_of(split.others), right);
   left.link(compiled_stage("join", std::move(operands)), right, relation.at, join_words(relation));
   if (emits_pairs(type)) left.append_columns(right);
   if (is_inner && !split.others.empty()) left.filter(all_of(split.others), relation.at);

@@ -67,7 +67,7 @@ class Emitter {
   };
   using TimeTest = std::function<bool(const Expr& left, const Expr& right)>;
   Pipeline join(const Relation& relation);
-  void bound_state(const Relation& join, const std::optional<TimeBound>& bound, bool waits, Operands* operands);
+  void bound_state(const Relation& join, const std::optional<TimeBound>& bound, bool waits, JoinArguments* operands);
   std::string join_words(const Relation& join) const;
   Expr join_key(const Expr& value) const;
   ColumnSet convert_keys(const Relation& join, JoinConditions* split) const;  // Returns the columns that it converts.

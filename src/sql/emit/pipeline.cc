@@ -34,16 +34,16 @@ StageSpec selection_of(std::vector<rows::ListItem> items) {
   if (std::ranges::none_of(items, [](const rows::ListItem& item) { return item.name.has_value(); }) &&
       std::ranges::any_of(items, &rows::Syntax::quoted, &rows::ListItem::value))
     items[0].name = items[0].value.text;
-  return compiled_stage("select", {.items = std::move(items)});
+  return compiled_stage("select", ColumnArguments{std::move(items)});
 }
 
 // Converting every column of a wide table can exceed kMostStageBytes. This returns lists for `set` stages that
 // convert columns in place, and leaves only their names in `items`. It takes only the columns that no other item reads.
-std::vector<Operands> take_conversions(std::vector<rows::ListItem>* items) {
+std::vector<ListArguments> take_conversions(std::vector<rows::ListItem>* items) {
   std::map<std::string, std::set<size_t>> readers;  // The items, by the top-level name that they read.
   for (size_t i = 0; i < items->size(); ++i)
     for (const rows::Syntax* column : rows::columns_in((*items)[i].value)) readers[column->path[0].name].insert(i);
-  std::vector<Operands> stages;
+  std::vector<ListArguments> stages;
   size_t bytes = 0;
   for (size_t i = 0; i < items->size(); ++i) {
     rows::ListItem& item = (*items)[i];
@@ -65,7 +65,7 @@ size_t printed_bytes(const StageSpec& stage) { return stage.argv.back().size(); 
 
 bool is_too_deep(const StageSpec& stage) {
   const auto is_high = [](const rows::ListItem& item) { return item.value.height > rows::kMaxExpressionDepth; };
-  return stage.operands && std::ranges::any_of(stage.operands->items, is_high);
+  return stage.operands && std::ranges::any_of(items_of(*stage.operands), is_high);
 }
 }  // namespace
 
@@ -111,8 +111,8 @@ void Pipeline::add(StageSpec stage, uint32_t at, const std::string& words) {
   if (is_too_deep(stage)) builder_->fail(at, too_deep_error(at));
   if (!builder_->spend(printed_bytes(stage) / 16, at)) return;
   label_results();
-  for (size_t i = 0; stage.operands && i < stage.operands->items.size(); ++i)
-    for (const rows::Syntax* column : rows::columns_in(stage.operands->items[i].value)) used_.insert(column->text);
+  for (const rows::ListItem& item : stage.operands ? items_of(*stage.operands) : std::vector<rows::ListItem>())
+    for (const rows::Syntax* column : rows::columns_in(item.value)) used_.insert(column->text);
   stage.origin = std::make_shared<const StageOrigin>(origin_of(at, words));
   stage.text = stage.origin->text;
   places_.clear();
@@ -135,7 +135,7 @@ void Pipeline::write_result(std::string name, uint32_t at) {
 }
 
 void Pipeline::filter(const Expr& condition, uint32_t at) {
-  add("where", {.items = {{syntax(condition)}}}, first_place(conjuncts_of(condition), at),
+  add("where", FilterArguments{syntax(condition)}, first_place(conjuncts_of(condition), at),
       "WHERE " + wording_->of(condition));
 }
 
@@ -215,7 +215,7 @@ void Pipeline::select(std::vector<Selected>* columns, uint32_t at, const std::ve
   at = first_place(values, at);
   StageSpec stage = selection_of(items);
   if (printed_bytes(stage) > kMostStageBytes && !is_too_deep(stage)) {
-    for (Operands& conversions : take_conversions(&items)) add("set", std::move(conversions), at, words);
+    for (ListArguments& conversions : take_conversions(&items)) add("set", std::move(conversions), at, words);
     stage = selection_of(items);
   }
   if (!std::ranges::equal(items, names_, is_unchanged)) add(std::move(stage), at, words);

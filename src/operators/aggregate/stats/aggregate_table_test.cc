@@ -40,13 +40,13 @@ class TypedTask final : private Emitter {
   TypedTask(const std::string& type, const Texts& stages, bool has_weights = false) {
     RowBuilder rows;
     rows.read_source({}, {}, {.types = declared_row("x:" + type)});
-    rows.changes.are_emitted = has_weights;
     if (has_weights) rows.set_weight(rows.find("w").value().slot);
     for (const std::string& stage : stages) {
       const Texts argv = absl::StrSplit(stage, absl::MaxSplits(' ', 1));
       const VerbDescriptor* const verb = over_verb_of(argv) != nullptr ? over_verb_of(argv) : find_verb(argv[0]);
-      if (VerbPtr planned = verb->plan_rows({.argv = argv, .arguments = argv[1], .as_typed = true}, &rows).value())
-        task_.fold = std::move(planned);
+      const VerbCall call{
+          .argv = argv, .arguments = argv[1], .as_typed = true, .context = {.emits_changes = has_weights}};
+      if (VerbPtr planned = verb->plan_rows(call, &rows).value().verb) task_.fold = std::move(planned);
     }
     std::vector<RowColumn> columns = {rows.find("r").value()};
     declared = columns[0].declared;

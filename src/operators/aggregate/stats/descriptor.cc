@@ -10,8 +10,8 @@
 #include "operators/aggregate/stats/plan.h"
 #include "operators/aggregate/stats/specs.h"
 #include "operators/join/dedup_within.h"
-#include "operators/operands.h"
 #include "operators/parse_words.h"
+#include "operators/planning/event_time.h"
 #include "operators/second_version.h"
 #include "operators/window/plan_groups.h"
 #include "re2/re2.h"
@@ -34,15 +34,12 @@ rows::Slot converted(const RowColumn& column, const char* function, RowBuilder* 
   const std::string_view name = function;
   if (is_numeric(column.type) && name != "listed_value") return column.slot;
   if (rows->is_blob(column.declared) && (name == "sortable" || name == "ordered")) return rows->ordered_slot(column);
-  return rows->compute(rows::call_expression(function, {rows::column_expression(column.slot, column.name)}));
+  return rows->apply(function, column);
 }
 }  // namespace stats
 
 namespace {
 constexpr const char* kTopExamples = "top 10, top 10 bytes, top 3 level asc, ms ties";
-constexpr const char* kSpaces = " \t\r\n";
-
-bool is_blank_text(std::string_view text) { return text.find_first_not_of(kSpaces) == text.npos; }
 
 // Removes a final word that matches `pattern`, and returns the offset of its one group, or nullopt.
 std::optional<size_t> cut_option(const char* pattern, std::string* text, std::string* value) {
@@ -56,7 +53,7 @@ std::optional<size_t> cut_option(const char* pattern, std::string* text, std::st
 }
 
 StatusOr<std::vector<rows::ListItem>> parse_columns_of(const std::string& text, const char* example) {
-  if (is_blank_text(text)) return std::vector<rows::ListItem>();
+  if (has_no_words(text)) return std::vector<rows::ListItem>();
   size_t end = 0;
   RS_ASSIGN_OR_RETURN(items, rows::parse_list(text, &end));
   if (end < text.size())
@@ -70,27 +67,11 @@ StatusOr<std::vector<rows::ListItem>> parse_columns_of(const std::string& text, 
 
 Status lacks_top_limit() { return wrong_use("top", "expected the number of rows to keep", kTopExamples); }
 
-StatusOr<Operands> parse_top_operands(std::string text, const RowBuilder& rows) {
-  const size_t begin = std::min(text.find_first_not_of(kSpaces), text.size());
-  const size_t digits = std::min(text.find_first_of(kSpaces, begin), text.size()) - begin;
-  uint32_t limit = 0;
-  if (!parse_column(text.substr(begin, digits), &limit)) return lacks_top_limit();
-  text.replace(begin, digits, digits, ' ');  // Offsets stay those of the stage's arguments.
-  std::string word, without_ties = text;
-  const bool ends_in_ties = cut_option("(?:with\\s+)?(ties)", &without_ties, &word).has_value();
-  const bool needs_column = is_blank_text(without_ties) ? rows.has_column(word) : without_ties.ends_with(',');
-  const bool has_ties = ends_in_ties && !needs_column;
-  RS_ASSIGN_OR_RETURN(items, parse_columns_of(has_ties ? without_ties : text, kTopExamples));
-  return Operands{.items = std::move(items), .limit = limit, .has_ties = has_ties};
-}
-
 // What `top N` ranks by if it names no column.
 StatusOr<rows::Slot> default_rank(RowBuilder* rows) {
   if (rows->is_plain()) {
-    const rows::Expression last_field =
-        rows::call_expression("split_part", {rows::column_expression(rows->line(), "line"),
-                                             rows::constant_expression(rows::Value::of_text("\t")),
-                                             rows::constant_expression(rows::Value::of_integer(-1))});
+    const rows::Expression last_field = rows::call_expression(
+        "split_part", {rows::column_expression(rows->line(), "line"), text_constant("\t"), integer_constant(-1)});
     return stats::converted({"the text after the last tab", rows->compute(last_field)}, "number", rows);
   }
   if (!rows->facts.ranked)
@@ -106,60 +87,8 @@ Aggregation simple_aggregation(const std::string& verb, const RowColumn& column,
   RS_CHECK(verb == "sum" || verb == "avg", "the other simple aggregates take no number");
   return {verb == "sum" ? kSum : kDecimalAverage, stats::converted(column, "number", rows)};
 }
-}  // namespace
 
-StatusOr<VerbPtr> plan_simple_aggregate(const VerbCall& call, RowBuilder* rows) {
-  const std::string& verb = call.argv[0];
-  const bool takes_number = verb != "count" && verb != "distinct";
-  StatusOr<std::vector<RowColumn>> named = std::vector<RowColumn>();
-  if (takes_number && call.argv.size() == 1 && rows->is_plain())
-    named = rows->columns();
-  else if (takes_number || call.argv.size() > 1)
-    named = rows->find_all(call.argv);
-  if (!named.ok()) return named.status();
-  if (takes_number && named->size() > 1) return wrong_use(verb, "expected one column", verb + " amount");
-  if (!takes_number && !named->empty() && !rows->keys().empty())
-    return wrong_use(verb, "its column would be the key, but `by` has already set one", "by city,product | " + verb);
-
-  std::vector<RowColumn> columns = takes_number || named->empty() ? rows->take_keys() : *named;
-  // As without `expire`, plain lines are their own keys. In a window, users expect the number of all lines.
-  if (verb == "count" && columns.empty() && rows->is_plain() && rows->expiry_micros()) columns = rows->columns();
-  StatsSpec spec{.keys = stats::slots_of(columns), .simple_verb = true};
-  if (takes_number) {
-    spec.aggregations = {simple_aggregation(verb, named->front(), rows)};
-    columns.push_back({.name = verb + "_" + named->front().name});
-    columns.back().declared =
-        stats::declared_result(aggregate_of(spec.aggregations[0].kind), named->front().declared, *rows->rules);
-  } else if (verb == "count") {
-    spec.aggregations.emplace_back();
-    columns.push_back({.name = verb, .type = rows::Type::kInteger});
-  }
-  if (columns.empty()) return finish_dedup({}, rows);  // `distinct` without a key compares whole rows.
-  return finish_stats(std::move(spec), std::move(columns), rows);
-}
-
-StatusOr<VerbPtr> plan_top(const VerbCall& call, RowBuilder* rows) {
-  const std::string_view text = call.as_typed           ? call.arguments
-                                : call.argv.size() == 2 ? std::string_view(call.argv[1])
-                                                        : "";
-  RS_ASSIGN_OR_RETURN(top, call.operands != nullptr ? *call.operands : parse_top_operands(std::string(text), *rows));
-  const uint64_t limit = top.limit.value_or(0);
-  if (limit == 0 || limit > std::numeric_limits<uint32_t>::max()) return lacks_top_limit();
-  TopSpec spec{.limit = static_cast<uint32_t>(limit)};
-  spec.with_ties = top.has_ties;
-  for (const rows::ListItem& item : top.items) {
-    RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, text));
-    spec.ranks.push_back({stats::converted(column, "sortable", rows), !item.descending.value_or(true)});
-  }
-  if (top.items.empty()) {
-    RS_ASSIGN_OR_RETURN(slot, default_rank(rows));
-    spec.ranks.push_back({slot});
-  }
-  spec.keys = stats::slots_of(rows->take_keys());
-  return finish_top(std::move(spec), rows);
-}
-
-StatusOr<VerbPtr> plan_dedup(const VerbCall& call, RowBuilder* rows) {
+StatusOr<PlannedVerb> plan_dedup(const VerbCall& call, RowBuilder* rows) {
   if (has_within_clause(call.arguments)) return plan_dedup_within(call, rows);
   constexpr const char* kExamples = "dedup, dedup id, dedup user, day keep=last";
   std::string text(call.arguments), keep = "first";
@@ -175,7 +104,68 @@ StatusOr<VerbPtr> plan_dedup(const VerbCall& call, RowBuilder* rows) {
     RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, text));
     spec.keys.push_back(column.slot);
   }
-  return finish_dedup(std::move(spec), rows);
+  return finish_dedup(std::move(spec), call.context, rows);
+}
+}  // namespace
+
+StatusOr<PlannedVerb> plan_simple_aggregate(const VerbCall& call, RowBuilder* rows) {
+  const std::string& verb = call.argv[0];
+  const bool takes_number = verb != "count" && verb != "distinct";
+  const bool takes_line = takes_number && call.argv.size() == 1 && rows->is_plain();
+  const bool has_names = call.argv.size() > 1 || (takes_number && !takes_line);
+  RS_ASSIGN_OR_RETURN(names, has_names ? rows->names_in(call.argv) : std::vector<std::string>());
+  RS_ASSIGN_OR_RETURN(named, takes_line ? rows->columns() : rows->find_all(names));
+  if (takes_number && named.size() > 1) return wrong_use(verb, "expected one column", verb + " amount");
+  if (!takes_number && !named.empty() && !rows->keys().empty())
+    return wrong_use(verb, "its column would be the key, but `by` has already set one", "by city,product | " + verb);
+
+  std::vector<RowColumn> columns = takes_number || named.empty() ? rows->take_keys() : named;
+  // As without `expire`, plain lines are their own keys. In a window, users expect the number of all lines.
+  if (verb == "count" && columns.empty() && rows->is_plain() && rows->expiry_micros()) columns = rows->columns();
+  StatsSpec spec{.keys = stats::slots_of(columns), .simple_verb = true};
+  if (takes_number) {
+    spec.aggregations = {simple_aggregation(verb, named.front(), rows)};
+    columns.push_back({.name = verb + "_" + named.front().name});
+    columns.back().declared =
+        stats::declared_result(aggregate_of(spec.aggregations[0].kind), named.front().declared, *rows->rules);
+  } else if (verb == "count") {
+    spec.aggregations.emplace_back();
+    columns.push_back({.name = verb, .type = rows::Type::kInteger});
+  }
+  if (columns.empty()) return finish_dedup({}, call.context, rows);  // `distinct` without a key compares whole rows.
+  return finish_stats(std::move(spec), std::move(columns), call.context, rows);
+}
+
+StatusOr<TopArguments> parse_top_arguments(const VerbCall& call, const RowScope& rows) {
+  uint32_t limit = 0;
+  if (!call.as_typed && call.argv.size() == 2 && parse_column(call.argv[1], &limit))
+    return TopArguments{.limit = limit};
+  const StageWord number = next_stage_word(call.arguments, 0);
+  if (!parse_column(std::string(number.text), &limit)) return lacks_top_limit();
+  const std::string text = StageWord{call.arguments.substr(number.end()), number.end()}.at_its_offset();
+  std::string word, without_ties = text;
+  const bool ends_in_ties = cut_option("(?:with\\s+)?(ties)", &without_ties, &word).has_value();
+  const bool needs_column = has_no_words(without_ties) ? rows.has_column(word) : without_ties.ends_with(',');
+  const bool has_ties = ends_in_ties && !needs_column;
+  RS_ASSIGN_OR_RETURN(items, parse_columns_of(has_ties ? without_ties : text, kTopExamples));
+  return TopArguments{std::move(items), limit, has_ties};
+}
+
+StatusOr<PlannedVerb> plan_top(const TopArguments& top, const StageContext& stage, RowBuilder* rows) {
+  const uint64_t limit = top.limit.value_or(0);
+  if (limit == 0 || limit > std::numeric_limits<uint32_t>::max()) return lacks_top_limit();
+  TopSpec spec{.limit = static_cast<uint32_t>(limit)};
+  spec.with_ties = top.has_ties;
+  for (const rows::ListItem& item : top.items) {
+    RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, stage.text));
+    spec.ranks.push_back({stats::converted(column, "sortable", rows), !item.descending.value_or(true)});
+  }
+  if (top.items.empty()) {
+    RS_ASSIGN_OR_RETURN(slot, default_rank(rows));
+    spec.ranks.push_back({slot});
+  }
+  spec.keys = stats::slots_of(rows->take_keys());
+  return finish_top(std::move(spec), stage, rows);
 }
 
 OperatorDescriptor describe_stats() {
@@ -184,19 +174,17 @@ OperatorDescriptor describe_stats() {
                      .example = {"stats", "n = count()"},
                      .traits = StatsSpec::kTraits,
                      .columns = ColumnRule::kComputes,
-                     .plan_rows = plan_stats,
+                     .plan_rows = parse_then_plan<parse_list_arguments, plan_stats>,
                      .reads_text = true,
                      .yields_to_program = true,
-                     .added_results = added_aggregates,
-                     .takes_operands = true},
+                     .added_results = added_aggregates},
                     {.name = "dedup",
                      .type = VerbType::kDedup,
                      .example = {"dedup", "line"},
                      .traits = DedupSpec::kTraits,
                      .plan_rows = plan_dedup,
                      .reads_text = true,
-                     .yields_to_program = true,
-                     .takes_operands = true}},
+                     .yields_to_program = true}},
           .help = {{"top N a, b asc",
                     "the N rows with the greatest a, then the least b; of each\nkey after `by`. A final `ties` also "
                     "keeps equal rows"},

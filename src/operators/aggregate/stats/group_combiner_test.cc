@@ -11,6 +11,7 @@
 #include "format/typed_rows.h"
 #include "operators/aggregate/stats/plan.h"
 #include "operators/planning/row_builder.h"
+#include "operators/registry.h"
 #include "rows/vector/test_vectors.h"
 
 namespace rs::group_combiner_test {
@@ -45,8 +46,7 @@ VerbPtr planned(const std::string& stage, const Texts& key_names) {
   for (const std::string& name : key_names) keys.push_back(rows.find(name).value());
   rows.set_keys(keys);
   const Texts argv = absl::StrSplit(stage, absl::MaxSplits(' ', 1));
-  const auto plan = argv[0] == "stats" ? plan_stats : argv[0] == "top" ? plan_top : plan_simple_aggregate;
-  return plan({.argv = argv, .arguments = argv[1], .as_typed = true}, &rows).value();
+  return find_verb(argv[0])->plan_rows({.argv = argv, .arguments = argv[1], .as_typed = true}, &rows).value().verb;
 }
 
 Texts flushed(Combiner* combiner) {

@@ -1,4 +1,4 @@
-// Plans the stateful verbs on rows. Each function is a VerbDescriptor::plan_rows.
+// Plans the stateful verbs on rows. The functions that return a PlannedVerb make a VerbDescriptor::plan_rows.
 #pragma once
 #include <vector>
 
@@ -11,13 +11,13 @@ struct AggregateFunction;
 
 // True if this `stats` has an aggregate that depends on the order of the rows.
 bool has_ordered_aggregate(const VerbCall& stats);
-StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows);
+StatusOr<PlannedVerb> plan_stats(ListArguments list, const StageContext& stage, RowBuilder* rows);
 // See VerbDescriptor::added_results.
 StatusOr<std::vector<std::string>> added_aggregates(std::string_view before, std::string_view after);
 // count, sum, avg, min and max, and distinct if it has a key.
-StatusOr<VerbPtr> plan_simple_aggregate(const VerbCall& call, RowBuilder* rows);
-StatusOr<VerbPtr> plan_top(const VerbCall& call, RowBuilder* rows);
-StatusOr<VerbPtr> plan_dedup(const VerbCall& call, RowBuilder* rows);
+StatusOr<PlannedVerb> plan_simple_aggregate(const VerbCall& call, RowBuilder* rows);
+StatusOr<TopArguments> parse_top_arguments(const VerbCall& call, const RowScope& rows);
+StatusOr<PlannedVerb> plan_top(const TopArguments& top, const StageContext& stage, RowBuilder* rows);
 
 namespace stats {
 std::vector<rows::Slot> slots_of(const std::vector<RowColumn>& columns);

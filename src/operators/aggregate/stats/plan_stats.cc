@@ -14,7 +14,6 @@
 #include "operators/aggregate/stats/aggregate_type.h"
 #include "operators/aggregate/stats/plan.h"
 #include "operators/aggregate/stats/specs.h"
-#include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/planning/passed_times.h"
 #include "operators/window/plan_groups.h"
@@ -55,9 +54,9 @@ Status check_name(const Syntax& value) {
 
 class StatsPlanner {
  public:
-  StatsPlanner(std::string_view text, RowBuilder* rows) : text_(text), rows_(*rows) {}
+  StatsPlanner(const StageContext& stage, RowBuilder* rows) : stage_(stage), rows_(*rows) {}
 
-  StatusOr<VerbPtr> plan(std::vector<rows::ListItem> items) {
+  StatusOr<PlannedVerb> plan(std::vector<rows::ListItem> items) {
     results_ = rows_.take_keys();
     spec_.keys = stats::slots_of(results_);
     for (rows::ListItem& item : items) {
@@ -68,7 +67,8 @@ class StatsPlanner {
       for (const Syntax* call : rows::aggregates_in(item.value)) RS_RETURN_IF_ERROR(add_aggregate(*call));
     }
     if (spec_.aggregations.empty()) {
-      RS_RETURN_IF_ERROR(rows_.compile(items[0].value, text_).status());  // It suggests the name that may be meant.
+      RS_RETURN_IF_ERROR(
+          rows_.compile(items[0].value, stage_.text).status());  // It suggests the name that may be meant.
       return expression_error(items[0].value.begin, "expected an aggregate",
                               "use one such as count(), sum(x) or max(x); rainstorm help expressions lists them");
     }
@@ -80,7 +80,9 @@ class StatsPlanner {
   }
 
  private:
-  std::string typed(const Syntax& tree) const { return std::string(text_.substr(tree.begin, tree.end - tree.begin)); }
+  std::string typed(const Syntax& tree) const {
+    return std::string(stage_.text.substr(tree.begin, tree.end - tree.begin));
+  }
 
   Status add_aggregate(const Syntax& call) {
     if (!numbers_.emplace(typed(call), spec_.aggregations.size()).second) return Ok();
@@ -175,7 +177,7 @@ class StatsPlanner {
       return expression_error(tree.begin, "only count takes *", "write the name of a column");
     const std::string text = typed(tree);
     if (!columns_.contains(text)) {
-      RS_ASSIGN_OR_RETURN(column, rows_.compile(tree, text_));
+      RS_ASSIGN_OR_RETURN(column, rows_.compile(tree, stage_.text));
       columns_[text] = column;
     }
     const RowColumn& column = columns_[text];
@@ -192,7 +194,7 @@ class StatsPlanner {
   }
 
   StatusOr<uint32_t> fraction(const Syntax& tree, const std::string& usage) {
-    RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(tree, text_, rows_.scope()));
+    RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(tree, stage_.text, rows_.scope()));
     rows::Arena arena;
     const std::optional<rows::Value> constant = rows::plain_constant(bound.expression, &arena);
     const double fraction = constant && constant->is_number() ? rows::to_double(*constant) : -1;
@@ -211,11 +213,11 @@ class StatsPlanner {
     }
   }
 
-  StatusOr<VerbPtr> read_aggregates() {
+  StatusOr<PlannedVerb> read_aggregates() {
     std::vector<RowColumn> columns = results_;
     columns.insert(columns.end(), aggregates_.begin(), aggregates_.end());
     const std::ptrdiff_t count = std::ssize(spec_.aggregations);
-    RS_ASSIGN_OR_RETURN(verb, finish_stats(std::move(spec_), std::move(columns), &rows_));
+    RS_ASSIGN_OR_RETURN(verb, finish_stats(std::move(spec_), std::move(columns), stage_, &rows_));
     const auto first_aggregate = rows_.columns().end() - count;
     results_.assign(rows_.columns().begin(), first_aggregate);
     aggregates_.assign(first_aggregate, rows_.columns().end());
@@ -261,7 +263,7 @@ class StatsPlanner {
           return rows::BoundColumn{aggregates_[number->second].slot, aggregates_[number->second].type};
         },
         .rules = &rules};
-    RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(item.value, text_, scope));
+    RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(item.value, stage_.text, scope));
     const std::string name = item.name.value_or(default_name(item.value));
     if (std::ranges::count(results_, name, &RowColumn::name) > 0)
       return expression_error(item.begin, "the result already has a column `" + name + "`",
@@ -273,7 +275,7 @@ class StatsPlanner {
     return Ok();
   }
 
-  const std::string_view text_;
+  const StageContext stage_;
   RowBuilder& rows_;
   StatsSpec spec_;
   std::map<std::string, size_t> numbers_;     // Of the aggregations, by the text of their calls.
@@ -285,11 +287,10 @@ class StatsPlanner {
 };
 }  // namespace
 
-StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows) {
-  if (call.arguments.find_first_not_of(" \t\r\n") == call.arguments.npos)
+StatusOr<PlannedVerb> plan_stats(ListArguments list, const StageContext& stage, RowBuilder* rows) {
+  if (list.items.empty())
     return wrong_use("stats", "expected a list of aggregates", "stats n=count(), total=sum(bytes)");
-  RS_ASSIGN_OR_RETURN(items, items_of(call));
-  return StatsPlanner(call.arguments, rows).plan(std::move(items));
+  return StatsPlanner(stage, rows).plan(std::move(list.items));
 }
 
 bool has_ordered_aggregate(const VerbCall& stats) {

@@ -19,6 +19,7 @@
 #include "operators/aggregate/stats/groups.h"
 #include "operators/aggregate/stats/plan.h"
 #include "operators/planning/run_rows.h"
+#include "operators/registry.h"
 #include "rows/expr/caret.h"
 
 namespace rs::stats {
@@ -42,11 +43,9 @@ StatusOr<TaskSpec> planned_task(const RowJob& job) {
   rows.set_keys(keys);
   std::vector<std::string> argv = {job.verb};
   if (!job.arguments.empty()) argv.push_back(job.arguments);
-  const auto plan = job.verb == "stats"   ? plan_stats
-                    : job.verb == "top"   ? plan_top
-                    : job.verb == "dedup" ? plan_dedup
-                                          : plan_simple_aggregate;
-  RS_ASSIGN_OR_RETURN(verb, plan({.argv = argv, .arguments = job.arguments, .as_typed = true}, &rows));
+  RS_ASSIGN_OR_RETURN(
+      planned, find_verb(job.verb)->plan_rows({.argv = argv, .arguments = job.arguments, .as_typed = true}, &rows));
+  const VerbPtr verb = planned.verb;
   RS_RETURN_IF_ERROR(verb->check());
   const rows::Slot line = job.json ? rows.json() : rows.line();
   TaskSpec task;

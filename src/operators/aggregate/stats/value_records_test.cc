@@ -15,6 +15,7 @@
 #include "engine/task/stateful_operator.h"
 #include "operators/aggregate/stats/plan.h"
 #include "operators/planning/run_rows.h"
+#include "operators/registry.h"
 
 namespace rs::value_records_test {
 namespace {
@@ -67,7 +68,8 @@ class SpillingTask final : private Emitter {
     const bool is_top = absl::ascii_isdigit(aggregates[0]);
     const std::vector<std::string> argv = {is_top ? "top" : "stats", aggregates};
     TaskSpec task;
-    task.fold = (is_top ? plan_top : plan_stats)({.argv = argv, .arguments = argv[1], .as_typed = true}, &rows).value();
+    task.fold =
+        find_verb(argv[0])->plan_rows({.argv = argv, .arguments = argv[1], .as_typed = true}, &rows).value().verb;
     const rows::Slot line = rows.line();
     task.chain = {run_rows_verb({.program = rows.take_program({&line, 1}), .line = line})};
     return task;

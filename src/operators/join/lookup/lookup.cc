@@ -85,7 +85,7 @@ VerbPtr plan_reloading(const VerbCall& call, const LookupWords& words, const row
   return reloading_lookup_verb(std::move(spec));
 }
 
-StatusOr<VerbPtr> plan_lookup(const VerbCall& call, RowBuilder* builder) {
+StatusOr<PlannedVerb> plan_lookup(const VerbCall& call, RowBuilder* builder) {
   RS_ASSIGN_OR_RETURN(words, parse_lookup_words(call.argv));
   if (call.table == nullptr || call.table->keys != words.keys.size())
     return make_error(ErrorId::kLookupTable, "the table " + words.source[0] + " did not come with the job",
@@ -111,7 +111,7 @@ StatusOr<VerbPtr> plan_lookup(const VerbCall& call, RowBuilder* builder) {
     builder->add_step(step);
   }
   for (const RowColumn& column : added) builder->set(column);
-  return reloads ? plan_reloading(call, words, step, builder) : VerbPtr();
+  return PlannedVerb{reloads ? plan_reloading(call, words, step, builder) : nullptr};
 }
 }  // namespace
 

@@ -4,7 +4,6 @@
 
 #include "absl/strings/numbers.h"
 #include "base/rules.h"
-#include "operators/operands.h"
 #include "operators/order/recurse/recurse.h"
 #include "operators/planning/row_builder.h"
 #include "rows/expr/bind.h"
@@ -18,10 +17,9 @@ constexpr std::string_view kRecurseForm =
 
 class RecursePlanner {
  public:
-  RecursePlanner(const VerbCall& call, RowBuilder* rows) : call_(call), rows_(*rows) {}
+  RecursePlanner(std::string_view text, RowBuilder* rows) : text_(text), rows_(*rows) {}
 
-  StatusOr<VerbPtr> plan() {
-    RS_ASSIGN_OR_RETURN(items, items_of(call_));
+  StatusOr<PlannedVerb> plan(const std::vector<rows::ListItem>& items) {
     for (const rows::ListItem& item : items)
       if (item.name) RS_RETURN_IF_ERROR(slot_of(*item.name).status());
     std::vector<RowColumn> results;
@@ -40,7 +38,7 @@ class RecursePlanner {
     spec_.input.row = rows_.write(rows::Write::Kind::kTyped, columns_);
     spec_.input.program = rows_.take_program(std::vector{spec_.input.row});
     rows_.read_results(std::move(results), 0);
-    return recurse_verb(std::move(spec_));
+    return PlannedVerb{recurse_verb(std::move(spec_))};
   }
 
  private:
@@ -60,7 +58,7 @@ class RecursePlanner {
                               return rows::BoundColumn{slot};
                             },
                             .rules = rows_.rules};
-    RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(tree, call_.arguments, scope));
+    RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(tree, text_, scope));
     expressions->push_back(std::move(bound.expression));
     return Ok();
   }
@@ -80,7 +78,7 @@ class RecursePlanner {
       std::ranges::rotate(spec_.conditions, spec_.conditions.end() - 1);
       spec_.is_left_join = true;
     } else if (is("start", 1)) {
-      RS_ASSIGN_OR_RETURN(condition, rows_.compile(tree.arguments[0], call_.arguments));
+      RS_ASSIGN_OR_RETURN(condition, rows_.compile(tree.arguments[0], text_));
       is_start_ = std::move(condition);
       spec_.has_table = true;
     } else if (is("once", 0)) {
@@ -91,18 +89,18 @@ class RecursePlanner {
     return Ok();
   }
 
-  const VerbCall& call_;
+  const std::string_view text_;
   RowBuilder& rows_;
   RecurseSpec spec_;
   std::vector<RowColumn> columns_;  // By slot, from 1.
   RowColumn is_start_;
 };
 
-StatusOr<VerbPtr> plan_recurse(const VerbCall& call, RowBuilder* rows) {
+StatusOr<PlannedVerb> plan_recurse(const ListArguments& list, const StageContext& stage, RowBuilder* rows) {
   if (rows->weight() || !rows->keys().empty())
     return make_error(ErrorId::kVerbUse, "`recurse` takes neither rows that change nor a key",
                       {{"next", "write its input to a file first, without `by`"}});
-  return RecursePlanner(call, rows).plan();
+  return RecursePlanner(stage.text, rows).plan(list.items);
 }
 }  // namespace
 
@@ -115,11 +113,10 @@ OperatorDescriptor describe_recurse() {
                      .columns = ColumnRule::kComputes,
                      .column_names =
                          [](VerbWords) { return StatusOr<std::vector<std::string>>(std::vector<std::string>()); },
-                     .plan_rows = plan_recurse,
+                     .plan_rows = parse_then_plan<parse_list_arguments, plan_recurse>,
                      .reads_text = true,
                      .yields_to_program = true,
-                     .rule = &Rules::has_column_types,
-                     .takes_operands = true}},
+                     .rule = &Rules::has_column_types}},
           .help = {{"recurse A = E, ...",
                     "adds the rows that follow from each row, while(...) a\ncondition holds, as WITH RECURSIVE does"}},
           .decoders = {recurse_decoder()}};

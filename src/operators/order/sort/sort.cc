@@ -8,7 +8,6 @@
 
 #include "base/check.h"
 #include "base/rules.h"
-#include "operators/operands.h"
 #include "operators/options.h"
 #include "operators/order/sort/sort_verb.h"
 #include "operators/parse_words.h"
@@ -56,36 +55,29 @@ RowUse sort_row_use(VerbWords argv) {
   return argv.size() > 1 && !argv[1].starts_with('-') ? RowUse::kAlways : RowUse::kNever;
 }
 
-// The planner calls plan_sort_keys() itself, because the stage becomes three steps.
-StatusOr<VerbPtr> check_sort_keys(const VerbCall& call, RowBuilder* builder) {
-  RowBuilder copy = *builder;
-  RS_RETURN_IF_ERROR(plan_sort_keys(call, &copy).status());
-  return VerbPtr();
-}
-}  // namespace
-
 // The line is the keys, a tab and the row. Rows with equal keys are therefore ordered by their text, which makes the
 // result independent of the number of tasks before the sort.
-StatusOr<rows::Slot> plan_sort_keys(const VerbCall& call, RowBuilder* builder) {
-  RS_ASSIGN_OR_RETURN(items, items_of(call));
-  RS_CHECK(!items.empty(), "a list has an element");
+StatusOr<PlannedVerb> plan_sort_keys(const ListArguments& list, const StageContext& stage, RowBuilder* builder) {
+  if (list.items.empty()) return wrong_use("sort", "expected a column", "sort COLUMN desc, COLUMN");
   std::vector<rows::Expression> parts;
-  for (const rows::ListItem& item : items) {
+  for (const rows::ListItem& item : list.items) {
     if (item.name)
       return rows::expression_error(item.begin, "`sort` does not name columns", "sort COLUMN desc, COLUMN");
-    const StatusOr<RowColumn> column = builder->compile_item(item, call.arguments);
-    const bool may_be_path = call.arguments.find_first_of(" (,") == std::string_view::npos;
-    if (!column.ok() && builder->is_plain() && may_be_path) return sort_reads_no_file(std::string(call.arguments));
+    const StatusOr<RowColumn> column = builder->compile_item(item, stage.text);
+    const bool may_be_path = stage.text.find_first_of(" (,") == std::string_view::npos;
+    if (!column.ok() && builder->is_plain() && may_be_path) return sort_reads_no_file(std::string(stage.text));
     RS_RETURN_IF_ERROR(column.status());
     const rows::Expression value =
         rows::call_expression("sortable", {rows::column_expression(builder->ordered_slot(*column), column->name)});
     const rows::Value descending = rows::Value::of_boolean(item.descending.value_or(false));
     parts.push_back(rows::call_expression("order_key", {value, rows::constant_expression(descending)}));
   }
-  parts.push_back(rows::constant_expression(rows::Value::of_text("\t")));
+  parts.push_back(text_constant("\t"));
   parts.push_back(rows::column_expression(builder->pack(), "line"));
-  return builder->compute(rows::call_expression("concat", parts));
+  const rows::Slot line = builder->compute(rows::call_expression("concat", parts));
+  return PlannedVerb{run_rows_verb({builder->take_program({&line, 1}), line})};
 }
+}  // namespace
 
 VerbPtr built_in_sort(const Verb& prefixer) {
   const RunRows* const run = options_of<RunRows>(prefixer);
@@ -141,10 +133,9 @@ OperatorDescriptor describe_sort() {
                      .traits = {.keys = KeyEffect::kDrops},
                      .parse = parse_sort,
                      .columns = ColumnRule::kKeeps,
-                     .plan_rows = check_sort_keys,
+                     .plan_rows = parse_then_plan<parse_list_arguments, plan_sort_keys>,
                      .row_use = sort_row_use,
-                     .reads_text = true,
-                     .takes_operands = true}},
+                     .reads_text = true}},
           .help = {{"sort [OPTIONS]", "like LC_ALL=C sort; the input must end"},
                    {"sort A [desc], ...", "orders rows by the values of columns or expressions"}},
           .decoders = {sort_decoder()}};

@@ -5,11 +5,9 @@
 #include "operators/planning/row_builder.h"
 
 namespace rs {
-// Adds the steps that compute the prefixed line from RowBuilder::pack(), and returns its slot.
-StatusOr<rows::Slot> plan_sort_keys(const VerbCall& call, RowBuilder* builder);
-StandIn sort_by_keys();      // The program that orders those lines.
+StandIn sort_by_keys();      // The program that orders the prefixed lines.
 VerbPtr remove_sort_keys();  // Turns its output back into the packed rows.
-// Returns the verb that does all three steps. `prefixer` runs the program that plan_sort_keys() has completed.
+// Returns the verb that does all three steps. `prefixer` is the verb that plan_rows has returned.
 VerbPtr built_in_sort(const Verb& prefixer);
 // Other languages write `sort -ms` for a descending column. Refuses such options if they would leave the input
 // unsorted, and warns if they spell the name of a column.

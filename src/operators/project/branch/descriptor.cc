@@ -7,7 +7,7 @@
 namespace rs {
 namespace {
 // The planner handles these stages itself, once the parser has found their pipelines.
-StatusOr<VerbPtr> refuse_without_pipeline(const VerbCall& call, RowBuilder*) {
+StatusOr<PlannedVerb> refuse_without_pipeline(const VerbCall& call, RowBuilder*) {
   return wrong_use(call.argv[0], "expected a pipeline", "tee (STAGE | ... > SINK), or union SOURCE");
 }
 

@@ -57,7 +57,7 @@ void unite_records(UnionInputs inputs, const EndProgram& end_program) {
 }
 
 // Returns, for each column of the result, the column of `right` that fills it, or null. The first ones are those of
-// `left`. Names are matched as RowBuilder::find() does: exactly, or else in any case.
+// `left`. Names are matched as RowScope::find() does: exactly, or else in any case.
 std::vector<const RowColumn*> match_columns(const std::vector<RowColumn>& left, const std::vector<RowColumn>& right) {
   std::vector<const RowColumn*> matches(left.size());
   std::vector<const RowColumn*> rest;

@@ -89,10 +89,10 @@ StatusOr<VerbPtr> parse_by_columns(const VerbCall& call, TableColumns* table) {
   return by_verb(key);
 }
 
-StatusOr<VerbPtr> plan_by(const VerbCall& call, RowBuilder* rows) {
-  RS_ASSIGN_OR_RETURN(keys, plan_column_list(call, true, rows));
+Status plan_by(const ColumnArguments& list, const StageContext& stage, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(keys, plan_column_list(list, stage.text, true, rows));
   rows->set_keys(std::move(keys));
-  return VerbPtr();
+  return Ok();
 }
 }  // namespace
 
@@ -106,10 +106,9 @@ OperatorDescriptor describe_by() {
                      .parse = parse_by,
                      .columns = ColumnRule::kNames,
                      .parse_columns = parse_by_columns,
-                     .plan_rows = plan_by,
+                     .plan_rows = parse_then_plan<parse_column_list, plan_by>,
                      .reads_text = true,
-                     .is_new_spelling = is_expression_list,
-                     .takes_operands = true}},
+                     .is_new_spelling = is_expression_list}},
           .help = {{"by F,...", "sets the key: 3 is awk's $3; csv:4, tsv:2, json:.user.id;\na column, or NAME=EXPR"}},
           .decoders = {decoder_of<ByVerb>()}};
 }

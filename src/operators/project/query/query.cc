@@ -12,7 +12,7 @@ StatusOr<std::vector<std::string>> check_query_words(VerbWords argv) {
   return std::vector<std::string>();
 }
 
-StatusOr<VerbPtr> refuse_uncompiled_query(const VerbCall&, RowBuilder*) {
+StatusOr<PlannedVerb> refuse_uncompiled_query(const VerbCall&, RowBuilder*) {
   return make_error(ErrorId::kVerbUse, "sql: only the commands compile a query, and only in a job's main pipeline",
                     {{"next", "use rainstorm run or rainstorm submit, or send the verbs that EXPLAIN prints"}});
 }

@@ -35,8 +35,6 @@ std::optional<std::string> cut_clause(std::string_view keyword, std::string* tex
   return std::nullopt;
 }
 
-bool is_blank_clause(std::string_view text) { return text.find_first_not_of(kClauseBlanks) == std::string_view::npos; }
-
 StatusOr<std::vector<rows::ListItem>> parse_items(std::string_view text, bool allows_names) {
   RS_ASSIGN_OR_RETURN(items, rows::parse_list(text));
   RS_RETURN_IF_ERROR(refuse_directions(items));
@@ -78,6 +76,4 @@ StatusOr<std::vector<RowColumn>> find_listed(const std::vector<rows::ListItem>& 
   }
   return columns.list();
 }
-
-rows::Expression text_constant(std::string_view text) { return rows::constant_expression(rows::Value::of_text(text)); }
 }  // namespace rs::reshape

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "operators/operands.h"
 #include "operators/planning/row_builder.h"
 #include "rows/expr/syntax.h"
 
@@ -12,7 +13,6 @@ namespace rs::reshape {
 // Removes a keyword that stands outside quotes and parentheses from *text, and all that follows it. Returns the latter,
 // after as many spaces as keep the offsets of errors, or nothing if there is no such keyword.
 std::optional<std::string> cut_clause(std::string_view keyword, std::string* text);
-bool is_blank_clause(std::string_view text);
 
 // Parses a list without `asc` and `desc`. Unless `allows_names`, it refuses NAME = VALUE and VALUE as NAME too.
 StatusOr<std::vector<rows::ListItem>> parse_items(std::string_view text, bool allows_names);
@@ -22,6 +22,4 @@ std::string name_in(const rows::ListItem& item, std::string_view text);
 // Returns the column that each item names. Each is a whole column or a member of the records, and none is listed twice.
 StatusOr<std::vector<RowColumn>> find_listed(const std::vector<rows::ListItem>& items, std::string_view text,
                                              RowBuilder* rows);
-
-rows::Expression text_constant(std::string_view text);
 }  // namespace rs::reshape

@@ -23,10 +23,7 @@ bool stays_in_place(const MemberEdit& edit) {
 }
 
 // True if `path` is `whole`, or a part of it.
-bool lies_in(std::string_view path, std::string_view whole) {
-  return path.starts_with(whole) &&
-         (path.size() == whole.size() || path[whole.size()] == '.' || path[whole.size()] == '[');
-}
+bool lies_in(std::string_view path, std::string_view whole) { return path == whole || is_within(path, whole); }
 
 std::vector<std::string> edited_names(const std::vector<std::string>& names, std::span<const MemberEdit> edits) {
   std::vector<std::string> edited;
@@ -164,20 +161,20 @@ void remove_columns(std::span<const RowColumn> columns, RowBuilder* rows) {
   rows->select(std::move(kept));
 }
 
-StatusOr<VerbPtr> plan_drop(const VerbCall& call, RowBuilder* rows) {
-  if (is_blank_clause(call.arguments)) return wrong_use("drop", "expected the columns to remove", "drop email, phone");
+StatusOr<PlannedVerb> plan_drop(const VerbCall& call, RowBuilder* rows) {
+  if (has_no_words(call.arguments)) return wrong_use("drop", "expected the columns to remove", "drop email, phone");
   RS_ASSIGN_OR_RETURN(items, parse_items(call.arguments, false));
   RS_ASSIGN_OR_RETURN(columns, find_listed(items, call.arguments, rows));
   const auto is_dropped = [list = NamedColumns(columns)](const RowColumn& column) { return list.contains(column); };
   if (!rows->is_open() && std::ranges::all_of(rows->columns(), is_dropped))
     return rows::expression_error(items.back().begin, "no column would remain", "keep at least one");
   remove_columns(columns, rows);
-  return VerbPtr();
+  return PlannedVerb();
 }
 
-StatusOr<VerbPtr> plan_rename(const VerbCall& call, RowBuilder* rows) {
+StatusOr<PlannedVerb> plan_rename(const VerbCall& call, RowBuilder* rows) {
   constexpr const char* kForms = "rename NEW = OLD, or rename OLD as NEW";
-  if (is_blank_clause(call.arguments)) return wrong_use("rename", "expected the columns and their new names", kForms);
+  if (has_no_words(call.arguments)) return wrong_use("rename", "expected the columns and their new names", kForms);
   size_t end = 0;
   if (rows::parse_list(call.arguments, &end).ok() && end < call.arguments.size())
     return rows::expression_error(end, "expected `=`, `as` or a comma", std::string("write ") + kForms);
@@ -200,6 +197,6 @@ StatusOr<VerbPtr> plan_rename(const VerbCall& call, RowBuilder* rows) {
     if (edit != edits.end()) key.name = edit->to;
   }
   rows->set_keys(std::move(keys));
-  return VerbPtr();
+  return PlannedVerb();
 }
 }  // namespace rs::reshape

@@ -31,7 +31,7 @@ PivotWords split_pivot(std::string_view arguments) {
 }
 
 StatusOr<rows::ListItem> single_item(const std::string& text, const char* expected) {
-  if (is_blank_clause(text)) return rows::with_offset(wrong_use("pivot", expected, kPivotForms), text.size());
+  if (has_no_words(text)) return rows::with_offset(wrong_use("pivot", expected, kPivotForms), text.size());
   RS_ASSIGN_OR_RETURN(items, parse_items(text, false));
   if (items.size() > 1) return rows::with_offset(wrong_use("pivot", expected, kPivotForms), items[1].begin);
   return items[0];
@@ -39,9 +39,10 @@ StatusOr<rows::ListItem> single_item(const std::string& text, const char* expect
 
 class PivotPlanner {
  public:
-  PivotPlanner(std::string_view arguments, RowBuilder* rows) : words_(split_pivot(arguments)), rows_(*rows) {}
+  PivotPlanner(const VerbCall& call, RowBuilder* rows)
+      : words_(split_pivot(call.arguments)), stage_(call.context), rows_(*rows) {}
 
-  StatusOr<VerbPtr> plan() {
+  StatusOr<PlannedVerb> plan() {
     RS_ASSIGN_OR_RETURN(item, single_item(words_.column, "expected one column, whose values become columns"));
     RS_ASSIGN_OR_RETURN(aggregate, single_item(words_.aggregate, "expected one aggregate"));
     call_ = std::move(aggregate.value);
@@ -52,8 +53,7 @@ class PivotPlanner {
     if (std::ranges::count(rows_.keys(), column.name, &RowColumn::name) > 0)
       return rows::expression_error(item.begin, "`" + column.name + "` is also a key", "remove it from `by`");
     using Kind = rows::Node::Kind;
-    const rows::Slot text =
-        rows_.compute(rows::call_expression("cast_text", {rows::column_expression(column.slot, column.name)}));
+    const rows::Slot text = rows_.apply("cast_text", column);
     label_ = {.name = column.name, .type = rows::Type::kText};
     label_.slot = rows_.compute({{{.kind = Kind::kColumn, .text = column.name, .slot = text},
                                   text_constant("null").nodes.at(0),
@@ -62,9 +62,12 @@ class PivotPlanner {
   }
 
  private:
-  StatusOr<VerbPtr> stats(const std::string& text) { return plan_stats({.argv = {}, .arguments = text}, &rows_); }
+  StatusOr<PlannedVerb> stats(const std::string& text) {
+    return parse_then_plan<parse_list_arguments, plan_stats>({.argv = {}, .arguments = text, .context = stage_},
+                                                             &rows_);
+  }
 
-  StatusOr<VerbPtr> plan_open() {
+  StatusOr<PlannedVerb> plan_open() {
     if (rows_.window() || rows_.expiry_micros())
       return wrong_use("pivot", "after `window` or `expire`, it needs a list of the values",
                        "pivot month in (jan, feb) using sum(amount)");
@@ -74,14 +77,15 @@ class PivotPlanner {
     for (const RowColumn& key : keys) spec.key_names.push_back(key.name);
     keys.push_back({.name = "pivot column", .slot = label_.slot});
     rows_.set_keys(std::move(keys));
-    RS_ASSIGN_OR_RETURN(verb, stats(words_.aggregate));
-    const StatsSpec* const cells = options_of<StatsSpec>(*verb);
+    RS_ASSIGN_OR_RETURN(planned, stats(words_.aggregate));
+    const StatsSpec* const cells = options_of<StatsSpec>(*planned.verb);
     RS_CHECK(cells != nullptr, "an aggregate without time is a StatsSpec");
     spec.cells = *cells;
     spec.cells.is_bounded = false;  // The stored form of a pivot lacks it.
     spec.counts = rows_.columns().back().type == rows::Type::kInteger;
     rows_.read_source({}, {}, {});
-    return pivot_verb(std::move(spec));
+    planned.verb = pivot_verb(std::move(spec));
+    return planned;
   }
 
   static StatusOr<std::vector<rows::ListItem>> parse_values(std::string* text) {
@@ -118,8 +122,7 @@ class PivotPlanner {
   // Returns a call of the aggregate whose arguments are null unless the row has this value. Aggregates skip nulls.
   std::string aggregate_for(const std::string& value, size_t number) {
     using Kind = rows::Node::Kind;
-    const rows::Slot matches = rows_.compute(
-        rows::call_expression("=", {rows::column_expression(label_.slot, label_.name), text_constant(value)}));
+    const rows::Slot matches = rows_.compute(rows::call_expression("=", {column_value(label_), text_constant(value)}));
     std::string call = absl::StrCat("`pivot ", number, "`=", call_.text, call_.distinct ? "(distinct " : "(");
     for (size_t i = 0; i < arguments_.size(); ++i) {
       RowColumn argument = arguments_[i];
@@ -135,7 +138,7 @@ class PivotPlanner {
     return absl::StrCat(call, constants_, ")");
   }
 
-  StatusOr<VerbPtr> plan_listed(std::string text) {
+  StatusOr<PlannedVerb> plan_listed(std::string text) {
     RS_ASSIGN_OR_RETURN(items, parse_values(&text));
     RS_RETURN_IF_ERROR(compile_arguments());
     std::vector<std::string> names;
@@ -148,7 +151,7 @@ class PivotPlanner {
       absl::StrAppend(&calls, names.empty() ? "" : ",", aggregate_for(value, names.size()));
       names.push_back(name);
     }
-    StatusOr<VerbPtr> verb = stats(calls);
+    StatusOr<PlannedVerb> verb = stats(calls);
     rows_.notes.erase(std::unique(rows_.notes.begin(), rows_.notes.end()), rows_.notes.end());
     if (const std::optional<rows::PlacedError> error = verb.ok() ? std::nullopt : rows::placed_error(verb.status()))
       return rows::expression_error(call_.begin, error->message, error->next);
@@ -161,6 +164,7 @@ class PivotPlanner {
   }
 
   const PivotWords words_;
+  const StageContext stage_;
   RowBuilder& rows_;
   rows::Syntax call_;
   RowColumn label_;  // The name of the column to which a row contributes.
@@ -169,9 +173,7 @@ class PivotPlanner {
 };
 }  // namespace
 
-StatusOr<VerbPtr> plan_pivot(const VerbCall& call, RowBuilder* rows) {
-  return PivotPlanner(call.arguments, rows).plan();
-}
+StatusOr<PlannedVerb> plan_pivot(const VerbCall& call, RowBuilder* rows) { return PivotPlanner(call, rows).plan(); }
 
 StatusOr<std::vector<std::string>> names_in_pivot(VerbWords argv) {
   const PivotWords words = split_pivot(argv.size() > 1 ? argv[1] : "");

@@ -11,10 +11,10 @@
 namespace rs::reshape {
 constexpr size_t kMaxPivotColumns = 1000;
 
-StatusOr<VerbPtr> plan_drop(const VerbCall& call, RowBuilder* rows);
-StatusOr<VerbPtr> plan_rename(const VerbCall& call, RowBuilder* rows);
-StatusOr<VerbPtr> plan_pivot(const VerbCall& call, RowBuilder* rows);
-StatusOr<VerbPtr> plan_unpivot(const VerbCall& call, RowBuilder* rows);
+StatusOr<PlannedVerb> plan_drop(const VerbCall& call, RowBuilder* rows);
+StatusOr<PlannedVerb> plan_rename(const VerbCall& call, RowBuilder* rows);
+StatusOr<PlannedVerb> plan_pivot(const VerbCall& call, RowBuilder* rows);
+StatusOr<PlannedVerb> plan_unpivot(const VerbCall& call, RowBuilder* rows);
 
 // Each of these is a VerbDescriptor::column_names.
 StatusOr<std::vector<std::string>> names_in_pivot(VerbWords argv);

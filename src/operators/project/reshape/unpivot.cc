@@ -24,7 +24,7 @@ UnpivotWords split_unpivot(std::string_view arguments) {
   words.into = cut_clause("into", &words.list);
   std::string before = words.list;
   const std::optional<std::string> kept = cut_clause("except", &before);
-  words.lists_kept_columns = kept && is_blank_clause(before);
+  words.lists_kept_columns = kept && has_no_words(before);
   if (kept && words.lists_kept_columns) words.list = *kept;
   return words;
 }
@@ -34,7 +34,7 @@ class UnpivotPlanner {
   UnpivotPlanner(std::string_view arguments, RowBuilder* rows) : words_(split_unpivot(arguments)), rows_(*rows) {}
 
   Status plan() {
-    if (is_blank_clause(words_.list)) return wrong_use("unpivot", "expected columns", kUnpivotForms);
+    if (has_no_words(words_.list)) return wrong_use("unpivot", "expected columns", kUnpivotForms);
     if (rows_.unnests() == rows::kMaxUnnests)
       return wrong_use("unpivot", absl::StrCat("a row can be multiplied at most ", rows::kMaxUnnests, " times"),
                        kUnpivotForms);
@@ -79,8 +79,8 @@ class UnpivotPlanner {
   }
 
   void keep_present_values() {
-    const rows::Expression value = rows::column_expression(value_.slot, value_.name);
-    rows_.add_step(rows::Filter{rows::call_expression("not", {rows::call_expression("is_null", {value})})});
+    rows_.add_step(
+        rows::Filter{rows::call_expression("not", {rows::call_expression("is_null", {column_value(value_)})})});
   }
 
   void unnest_columns(std::span<const RowColumn> columns) {
@@ -120,8 +120,7 @@ class UnpivotPlanner {
     const rows::Expression pair =
         unnest(rows::call_expression("member_pairs", {rows::column_expression(rows_.json(true), "record")}));
     const auto part = [&](int64_t number) {
-      return rows_.compute(
-          rows::call_expression("list_extract", {pair, rows::constant_expression(rows::Value::of_integer(number))}));
+      return rows_.compute(rows::call_expression("list_extract", {pair, integer_constant(number)}));
     };
     value_.slot = part(2);
     keep_present_values();
@@ -144,9 +143,9 @@ class UnpivotPlanner {
 };
 }  // namespace
 
-StatusOr<VerbPtr> plan_unpivot(const VerbCall& call, RowBuilder* rows) {
+StatusOr<PlannedVerb> plan_unpivot(const VerbCall& call, RowBuilder* rows) {
   RS_RETURN_IF_ERROR(UnpivotPlanner(call.arguments, rows).plan());
-  return VerbPtr();
+  return PlannedVerb();
 }
 
 StatusOr<std::vector<std::string>> names_in_unpivot(VerbWords argv) {

@@ -55,8 +55,8 @@ StatusOr<VerbPtr> parse_select_columns(const VerbCall& call, TableColumns* table
   return make_verb<SelectVerb>({row.columns, row.dialect});
 }
 
-StatusOr<VerbPtr> plan_select(const VerbCall& call, RowBuilder* rows) {
-  RS_ASSIGN_OR_RETURN(columns, plan_column_list(call, false, rows));
+Status plan_select(const ColumnArguments& list, const StageContext& stage, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(columns, plan_column_list(list, stage.text, false, rows));
   // `top N` ranks by the last column, which must still be a result.
   if (rows->facts.ranked) {
     const std::span<const RowColumn> before = rows->columns();
@@ -64,7 +64,7 @@ StatusOr<VerbPtr> plan_select(const VerbCall& call, RowBuilder* rows) {
     rows->facts.ranked = columns.size() > 1 && std::ranges::count(keys, columns.back().slot, &RowColumn::slot) == 0;
   }
   rows->select(std::move(columns));
-  return VerbPtr();
+  return Ok();
 }
 }  // namespace
 
@@ -76,10 +76,9 @@ OperatorDescriptor describe_select() {
                      .parse = parse_select,
                      .columns = ColumnRule::kNames,
                      .parse_columns = parse_select_columns,
-                     .plan_rows = plan_select,
+                     .plan_rows = parse_then_plan<parse_column_list, plan_select>,
                      .reads_text = true,
-                     .is_new_spelling = is_expression_list,
-                     .takes_operands = true}},
+                     .is_new_spelling = is_expression_list}},
           .help = {{"select A, B = EXPR", "keeps, renames or computes columns (rainstorm help rows)"}},
           .decoders = {decoder_of<SelectVerb>()}};
 }

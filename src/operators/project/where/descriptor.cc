@@ -7,7 +7,6 @@
 #include "base/rules.h"
 #include "format/table/cells.h"
 #include "operators/descriptor.h"
-#include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/planning/row_builder.h"
 #include "operators/project/where/where.h"
@@ -51,8 +50,7 @@ StatusOr<std::vector<std::string>> compared_column(VerbWords argv) {
 
 bool is_new_condition(VerbWords argv, std::string_view) { return argv.size() > 1 && !compared_column(argv).ok(); }
 
-rows::ConditionForm form_of_condition(const VerbCall& call, const RowBuilder& rows) {
-  if (call.operands != nullptr) return {.is_expression = true};
+rows::ConditionForm form_of_condition(const VerbCall& call, const RowScope& rows) {
   const std::string text = call.arguments.empty() ? absl::StrJoin(call.argv.subspan(1), " ", absl::StreamFormatter())
                                                   : std::string(call.arguments);
   rows::ConditionForm form = rows::condition_form(text, [&](std::string_view name) { return rows.has_column(name); });
@@ -67,47 +65,50 @@ rows::ConditionForm form_of_condition(const VerbCall& call, const RowBuilder& ro
   return {.is_expression = (computes_name || computes_value) && rows::may_be_expression(text)};
 }
 
-StatusOr<rows::Expression> short_condition(const VerbCall& call, RowBuilder* rows) {
-  RowColumn column;
-  const auto find = [&](std::string_view name) -> StatusOr<FieldSpec> {
-    RS_ASSIGN_OR_RETURN(found, rows->find(std::string(name)));
-    column = std::move(found);
-    const bool is_json = rows->is_open() || name.starts_with("json:");
-    return FieldSpec{.kind = is_json ? FieldSpec::Kind::kJson : FieldSpec::Kind::kCell};
+StatusOr<FilterArguments> parse_filter(const VerbCall& call, const RowScope& rows) {
+  const rows::ConditionForm form = form_of_condition(call, rows);
+  if (form.is_expression) {
+    RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(call.arguments));
+    return FilterArguments{std::move(tree)};
+  }
+  std::string column, warning;
+  const auto note = [&](std::string_view name) {
+    column = name;
+    return FieldSpec{.kind =
+                         rows.is_open() || name.starts_with("json:") ? FieldSpec::Kind::kJson : FieldSpec::Kind::kCell};
   };
-  RS_ASSIGN_OR_RETURN(where, parse_condition(call.argv, find, false));
-  const auto text = [](std::string_view word) { return rows::constant_expression(rows::Value::of_text(word)); };
-  const std::string_view sign = sign_of(where.comparison);
-  rows::Expression value = rows::column_expression(column.slot, column.name);
+  RS_ASSIGN_OR_RETURN(where, parse_condition(call.argv, note, false));
+  // Quotes around the word say that the text is meant. Splitting the stage into words has removed them.
+  const std::string& word = form.column_as_value;
+  if (!word.empty() && call.text.find('"' + word + '"') == call.text.npos && !call.text.ends_with("'" + word + "'"))
+    warning = absl::Substitute(
+        "`$0` compares with the text \"$1\"; to compare with the column $1, put the condition in parentheses",
+        std::string(call.text), word);
+  return FilterArguments{
+      .short_form = {{column, std::string(sign_of(where.comparison)), where.value, where.numeric, warning}}};
+}
+
+StatusOr<rows::Expression> short_condition(const FilterArguments::Comparison& where, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(column, rows->find(where.column));
+  if (!where.warning.empty()) rows->notes.push_back(where.warning);
+  const rows::Expression sign = text_constant(where.sign), other = text_constant(where.value);
+  rows::Expression value = column_value(column);
   if (rows->is_blob(column.declared)) value = rows::call_expression("from_base64", {value});
-  const auto test = rows->rules->compares_addresses ? rows::address_test(sign, where.value) : rows::AddressTest::kNone;
-  if (test == rows::AddressTest::kOrder)
-    return rows::call_expression("order_addresses", {value, text(sign), text(where.value)});
-  if (test == rows::AddressTest::kRange) value = rows::call_expression("enclosing_range", {value, text(where.value)});
+  const auto test =
+      rows->rules->compares_addresses ? rows::address_test(where.sign, where.value) : rows::AddressTest::kNone;
+  if (test == rows::AddressTest::kOrder) return rows::call_expression("order_addresses", {value, sign, other});
+  if (test == rows::AddressTest::kRange) value = rows::call_expression("enclosing_range", {value, other});
   rows::Expression condition = rows::call_expression(
-      "where",
-      {value, text(sign), text(where.value), rows::constant_expression(rows::Value::of_boolean(where.numeric))});
+      "where", {value, sign, other, rows::constant_expression(rows::Value::of_boolean(where.is_numeric))});
   condition.nodes.back().rules = rows::value_rules_of(*rows->rules);
   return condition;
 }
 
-StatusOr<VerbPtr> plan_where(const VerbCall& call, RowBuilder* rows) {
-  const rows::ConditionForm form = form_of_condition(call, *rows);
-  if (form.is_expression) {
-    RS_ASSIGN_OR_RETURN(tree, condition_of(call));
-    RS_ASSIGN_OR_RETURN(condition, rows::bind_condition(tree, call.arguments, rows->scope()));
-    rows->add_step(rows::Filter{std::move(condition)});
-    return VerbPtr();
-  }
-  RS_ASSIGN_OR_RETURN(condition, short_condition(call, rows));
+Status plan_where(const FilterArguments& where, const StageContext& stage, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(condition, where.short_form ? short_condition(*where.short_form, rows)
+                                                  : rows::bind_condition(where.condition, stage.text, rows->scope()));
   rows->add_step(rows::Filter{std::move(condition)});
-  // Quotes around the word say that the text is meant. Splitting the stage into words has removed them.
-  const std::string& word = form.column_as_value;
-  if (!word.empty() && call.text.find('"' + word + '"') == call.text.npos && !call.text.ends_with("'" + word + "'"))
-    rows->notes.push_back(absl::Substitute(
-        "`$0` compares with the text \"$1\"; to compare with the column $1, put the condition in parentheses",
-        std::string(call.text), word));
-  return VerbPtr();
+  return Ok();
 }
 
 VerbPtr read_where_by_value(StructReader& in) {
@@ -128,10 +129,9 @@ OperatorDescriptor describe_where() {
                      .parse_columns = parse_where_columns,
                      .column_names = compared_column,
                      .compares = true,
-                     .plan_rows = plan_where,
+                     .plan_rows = parse_then_plan<parse_filter, plan_where>,
                      .reads_text = true,
-                     .is_new_spelling = is_new_condition,
-                     .takes_operands = true}},
+                     .is_new_spelling = is_new_condition}},
           .help = {{"where F=VALUE", "keeps lines whose field F matches: = != < <= > >= ~"},
                    {"where EXPR", "keeps the rows for which the expression is true"}},
           .decoders = {decoder_of<WhereVerb>(), {Where::kFormByValue, read_where_by_value}}};

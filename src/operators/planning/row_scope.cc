@@ -1,4 +1,5 @@
-// The part of RowBuilder that turns names into slots.
+#include "operators/planning/row_scope.h"
+
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
@@ -13,7 +14,6 @@
 #include "format/table/cells.h"
 #include "format/text/json_field.h"
 #include "operators/parse_words.h"
-#include "operators/planning/row_builder.h"
 #include "rows/expr/caret.h"
 
 namespace rs {
@@ -70,7 +70,7 @@ bool is_sampled(const SampledNames& sample, std::string_view name) {
   return names.contains(name) || (member != names.end() && member->starts_with(prefix));
 }
 
-const RowColumn* RowBuilder::named(std::string_view name) const {
+const RowColumn* RowScope::named(std::string_view name) const {
   if (const RowColumn* column = columns_.find(name)) return column;
   const auto hidden = std::ranges::find(qualified_.hidden, name, &RowColumn::name);
   if (hidden != qualified_.hidden.end()) return &*hidden;
@@ -80,22 +80,22 @@ const RowColumn* RowBuilder::named(std::string_view name) const {
 }
 
 // Finds a fixed column by a name such as csv:3.
-const RowColumn* RowBuilder::numbered(const std::string& name) const {
+const RowColumn* RowScope::numbered(const std::string& name) const {
   uint32_t number = 0;
   if (is_open() || has_fields() || !name.starts_with("csv:") || !absl::SimpleAtoi(name.substr(4), &number))
     return nullptr;
   return number > 0 && number <= columns_.size() ? &columns_[number - 1] : nullptr;
 }
 
-bool RowBuilder::has_fields() const {
+bool RowScope::has_fields() const {
   return is_unquoted() && !is_open() && !facts.aggregated && named("line") != nullptr;
 }
 
-bool RowBuilder::accepts_any_name() const {
+bool RowScope::accepts_any_name() const {
   return std::ranges::any_of(objects_, [](const Object& object) { return object.sample.names.empty(); });
 }
 
-std::vector<std::string> RowBuilder::known_names() const {
+std::vector<std::string> RowScope::known_names() const {
   std::vector<std::string> names;
   for (const Object& object : objects_)
     names.insert(names.end(), object.sample.names.begin(), object.sample.names.end());
@@ -106,18 +106,18 @@ std::vector<std::string> RowBuilder::known_names() const {
   return names;
 }
 
-bool RowBuilder::knows_all_names() const {
+bool RowScope::knows_all_names() const {
   return std::ranges::all_of(objects_, [](const Object& object) { return object.sample.complete; });
 }
 
-bool RowBuilder::has_column(std::string_view name) const {
+bool RowScope::has_column(std::string_view name) const {
   return !columns_.places_of(name, !is_open()).empty() || named(name) != nullptr ||
          std::ranges::any_of(objects_, [&](const Object& object) {
            return is_sampled(object.sample, name) || has_qualified_name(object, name);
          });
 }
 
-Status RowBuilder::no_column(const std::string& name, bool in_expression) const {
+Status RowScope::no_column(const std::string& name, bool in_expression) const {
   const std::vector<std::string> names = known_names();
   const std::string near = similar_name(name, names);
   std::string next = "run the source alone with --plan to see how the table is read";
@@ -134,7 +134,7 @@ Status RowBuilder::no_column(const std::string& name, bool in_expression) const 
 }
 
 // The keys of records are case-sensitive, so a name matches in any case only where all columns are known.
-StatusOr<std::optional<RowColumn>> RowBuilder::find_named(const std::string& name) const {
+StatusOr<std::optional<RowColumn>> RowScope::find_named(const std::string& name) const {
   const bool exact = is_open() || named(name) != nullptr;
   const std::vector<size_t> found = columns_.places_of(name, !exact);
   if (found.empty()) {
@@ -151,7 +151,7 @@ StatusOr<std::optional<RowColumn>> RowBuilder::find_named(const std::string& nam
 }
 
 // The column with the longest name that begins the path, as `item` begins item.price.
-std::optional<rows::BoundColumn> RowBuilder::named_prefix(const JsonPath& path) const {
+std::optional<rows::BoundColumn> RowScope::named_prefix(const JsonPath& path) const {
   std::optional<rows::BoundColumn> found;
   std::string name;
   for (auto step = path.begin(); step != path.end(); ++step) {
@@ -165,7 +165,7 @@ std::optional<rows::BoundColumn> RowBuilder::named_prefix(const JsonPath& path) 
   return found;
 }
 
-Status RowBuilder::check_member(const std::string& name, bool in_expression) {
+Status RowScope::check_member(const std::string& name, bool in_expression) {
   RS_CHECK(is_open(), "only records have members");
   if (has_column(name)) return Ok();
   if (accepts_any_name()) {
@@ -174,14 +174,12 @@ Status RowBuilder::check_member(const std::string& name, bool in_expression) {
     return Ok();
   }
   const std::vector<std::string> names = known_names();
-  const bool complete = std::ranges::all_of(objects_, [](const Object& object) { return object.sample.complete; });
-  if (complete || !similar_name(name, names).empty()) return no_column(name, in_expression);
-  std::string note = "the first records have no `" + name + "`; they have " + names_text(names);
-  if (std::ranges::count(notes, note) == 0) notes.push_back(std::move(note));
+  if (knows_all_names() || !similar_name(name, names).empty()) return no_column(name, in_expression);
+  warn("the first records have no `" + name + "`; they have " + names_text(names));
   return Ok();
 }
 
-rows::Parse& RowBuilder::parser_of(Object& object) {
+rows::Parse& RowScope::parser_of(Object& object) {
   if (!object.step) {
     object.step = program_.steps.size();
     object.parsed.clear();
@@ -190,7 +188,7 @@ rows::Parse& RowBuilder::parser_of(Object& object) {
   return std::get<rows::Parse>(program_.steps[*object.step]);
 }
 
-rows::Slot RowBuilder::member_of(Object& object, const JsonPath& path) {
+rows::Slot RowScope::member_of(Object& object, const JsonPath& path) {
   if (!object.inputs.empty()) return path.empty() ? joined_json(object) : joined_member(object, path);
   std::vector<rows::ParsedColumn>& parsed = parser_of(object).columns;
   std::string key;
@@ -203,7 +201,7 @@ rows::Slot RowBuilder::member_of(Object& object, const JsonPath& path) {
   return known->second;
 }
 
-rows::Slot RowBuilder::member(const JsonPath& path, const std::string& name) {
+rows::Slot RowScope::member(const JsonPath& path, const std::string& name) {
   RS_CHECK(is_open(), "only records have members");
   // A stage has changed a part of the member, so it is read from the row as that would be written.
   if (columns_.has_member_of(name)) {
@@ -215,7 +213,7 @@ rows::Slot RowBuilder::member(const JsonPath& path, const std::string& name) {
   return slot;
 }
 
-StatusOr<RowColumn> RowBuilder::find_member(std::string name) {
+StatusOr<RowColumn> RowScope::find_member(std::string name) {
   const bool forced = name.starts_with("json:");
   if (forced) name.erase(0, 5);
   if (name.starts_with('.')) name.erase(0, 1);
@@ -231,13 +229,13 @@ StatusOr<RowColumn> RowBuilder::find_member(std::string name) {
       .name = name, .slot = member(*path, name), .mark = DecimalMark::kPoint, .declared = declared_at(*path, name)};
 }
 
-StatusOr<RowColumn> RowBuilder::find_field(const std::string& name) {
+StatusOr<RowColumn> RowScope::find_field(const std::string& name) {
   RS_CHECK(has_fields(), "the rows have a line");
   const StatusOr<FieldSpec> field = parse_field("", name);
   if (!field.ok()) return no_column(name);
   const rows::Slot text = named("line")->slot;
   if (field->kind == FieldSpec::Kind::kAwk) {
-    const rows::Expression number = rows::constant_expression(rows::Value::of_integer(field->column));
+    const rows::Expression number = integer_constant(field->column);
     return RowColumn{.name = "field(" + name + ")",
                      .slot = compute(rows::call_expression("field", {rows::column_expression(text, "line"), number}))};
   }
@@ -252,7 +250,7 @@ StatusOr<RowColumn> RowBuilder::find_field(const std::string& name) {
   return column;
 }
 
-StatusOr<RowColumn> RowBuilder::find(const std::string& name) {
+StatusOr<RowColumn> RowScope::find(const std::string& name) {
   note_if_ambiguous(name);
   RS_ASSIGN_OR_RETURN(column, find_named(name));
   if (column) return *column;
@@ -264,19 +262,25 @@ StatusOr<RowColumn> RowBuilder::find(const std::string& name) {
   return columns_[number - 1];
 }
 
-StatusOr<std::vector<RowColumn>> RowBuilder::find_all(VerbWords argv) {
+StatusOr<std::vector<RowColumn>> RowScope::find_all(std::span<const std::string> names) {
   std::vector<RowColumn> found;
-  for (const std::string& word : argv.subspan(1)) {
-    for (const std::string& name : has_column(word) ? std::vector{word} : listed_names(word)) {
-      RS_ASSIGN_OR_RETURN(column, find(std::string(without_spaces(name))));
-      found.push_back(std::move(column));
-    }
+  for (const std::string& name : names) {
+    RS_ASSIGN_OR_RETURN(column, find(name));
+    found.push_back(std::move(column));
   }
-  if (found.empty()) return wrong_use(argv[0], "expected a column name", argv[0] + " amount");
   return found;
 }
 
-StatusOr<rows::BoundColumn> RowBuilder::bind(const rows::Syntax& column) {
+StatusOr<std::vector<std::string>> RowScope::names_in(VerbWords argv) const {
+  std::vector<std::string> names;
+  for (const std::string& word : argv.subspan(1))
+    for (const std::string& name : has_column(word) ? std::vector{word} : listed_names(word))
+      names.emplace_back(without_spaces(name));
+  if (names.empty()) return wrong_use(argv[0], "expected a column name", argv[0] + " amount");
+  return names;
+}
+
+StatusOr<rows::BoundColumn> RowScope::bind(const rows::Syntax& column) {
   RS_CHECK(!column.path.empty(), "a column has a name");
   note_if_ambiguous(column.text);
   RS_ASSIGN_OR_RETURN(whole, find_named(column.text));
@@ -292,20 +296,17 @@ StatusOr<rows::BoundColumn> RowBuilder::bind(const rows::Syntax& column) {
                            .unchecked = accepts_any_name() && !has_column(column.text)};
 }
 
-rows::Scope RowBuilder::scope() {
+rows::Scope RowScope::scope() {
   return {.column = [this](const rows::Syntax& column) { return bind(column); },
           .line = [this]() -> StatusOr<rows::Slot> { return has_fields() ? named("line")->slot : line(); },
-          .warn =
-              [this](std::string message) {
-                if (std::ranges::count(notes, message) == 0) notes.push_back(std::move(message));
-              },
+          .warn = [this](std::string note) { warn(std::move(note)); },
           .is_known = [this](const std::string& name) { return std::ranges::count(known_names(), name) > 0; },
           .untrimmed = [this](rows::Slot slot) { return untrimmed_cell(slot, &program_); },
           .is_blob = [this](const rows::Syntax& value) { return is_blob(declared_of(value)); },
           .rules = rules};
 }
 
-StatusOr<RowColumn> RowBuilder::compile(const rows::Syntax& tree, std::string_view text) {
+StatusOr<RowColumn> RowScope::compile(const rows::Syntax& tree, std::string_view text) {
   RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(tree, text, scope()));
   const bool is_column = tree.kind == rows::Syntax::Kind::kColumn;
   const bool is_computed = !rows::plain_column(bound.expression);
@@ -326,7 +327,7 @@ StatusOr<RowColumn> RowBuilder::compile(const rows::Syntax& tree, std::string_vi
   return column;
 }
 
-StatusOr<RowColumn> RowBuilder::compile_item(const rows::ListItem& item, std::string_view text) {
+StatusOr<RowColumn> RowScope::compile_item(const rows::ListItem& item, std::string_view text) {
   const rows::Syntax& value = item.value;
   if (value.kind == rows::Syntax::Kind::kStar)
     return rows::expression_error(value.begin, "`*` is not allowed here", "list the columns by name");
@@ -336,5 +337,119 @@ StatusOr<RowColumn> RowBuilder::compile_item(const rows::ListItem& item, std::st
   if (!column.ok()) return rows::with_offset(column.status(), value.begin);
   if (item.name) column->name = *item.name;
   return column;
+}
+
+bool RowScope::is_plain() const { return record_ && !record_->format; }
+
+bool RowScope::is_csv() const {
+  return record_ ? record_->format && record_->format->kind == rows::InputFormat::Kind::kCsv : !is_open();
+}
+
+rows::Slot RowScope::first_present(rows::Slot first, rows::Slot second, const std::string& name) {
+  using Kind = rows::Node::Kind;
+  return compute({{{.kind = Kind::kColumn, .text = name, .slot = first},
+                   {.kind = Kind::kColumn, .text = name, .slot = second},
+                   {.kind = Kind::kCoalesce, .arguments = {0, 1}}}});
+}
+
+void RowScope::set(const RowColumn& column) {
+  RS_CHECK(column.slot < program_.slots, "the column belongs to the current program");
+  record_.reset();
+  if (is_open() && columns_.has_member_of(column.name)) {
+    std::vector<RowColumn> kept = columns();
+    std::erase_if(kept, [&](const RowColumn& old) { return is_within(old.name, column.name); });
+    columns_ = NamedColumns(std::move(kept));
+  }
+  const std::vector<size_t> places = columns_.places_of(column.name, !is_open() && !columns_.find(column.name));
+  if (places.empty()) {
+    columns_.push_back(column);
+  } else {
+    columns_.replace(places[0], column);
+  }
+}
+
+void RowScope::make_names_distinct() { columns_ = NamedColumns(with_distinct_names(columns())); }
+
+void RowScope::set_leading_bounds(const RowColumn& start, const RowColumn& end) {
+  RS_CHECK(start.name == "window_start" && end.name == "window_end", "these are the bounds of a window");
+  if (!is_open()) {
+    std::vector<RowColumn> all = {start, end};
+    std::ranges::remove_copy_if(columns_, std::back_inserter(all), is_bound_column);
+    return select(std::move(all));
+  }
+  set(start);
+  set(end);
+  objects_.front().follows_bounds = true;
+}
+
+void RowScope::set_names(std::vector<Object> objects, std::vector<RowColumn> columns) {
+  record_.reset();
+  objects_ = std::move(objects);
+  qualified_ = {};
+  ambiguous_.clear();
+  columns_ = NamedColumns(std::move(columns));
+}
+
+void RowScope::select(std::vector<RowColumn> columns) {
+  RS_CHECK(!columns.empty(), "a stage leaves a column");
+  set_names({}, std::move(columns));
+}
+
+void RowScope::replace_record(rows::Slot text, SampledNames sample, std::vector<RowColumn> columns) {
+  RS_CHECK(is_open() && text < program_.slots, "a step of the current program has rewritten the records");
+  set_names({{.format = {}, .text = text, .sample = std::move(sample)}}, std::move(columns));
+}
+
+void RowScope::parse_line(const rows::InputFormat& format, std::vector<RowColumn> columns, SampledNames sample) {
+  // JSON takes a line feed as white space, but not the kCellBreak that stands for it in a line.
+  const bool joins_lines = multiline_ && is_plain() && format.kind == rows::InputFormat::Kind::kJson;
+  const rows::Slot text = joins_lines ? columns_[0].slot : line();
+  set_names({}, format.is_open() ? std::move(columns) : parse_fixed(format, text, std::move(columns)));
+  if (format.is_open())
+    parser_of(objects_.emplace_back(Object{.format = format, .text = text, .sample = std::move(sample)}));
+  record_ = joins_lines ? std::nullopt : std::optional(Record{text, format});
+  dialect_ = format.is_open() || format.kind == rows::InputFormat::Kind::kCsv ? format.dialect : kResultDialect;
+  facts = {};
+  from_lines_ = false;
+  has_work_ = true;
+}
+
+void RowScope::parse_column(const RowColumn& from, const rows::InputFormat& format, std::vector<RowColumn> columns) {
+  record_.reset();
+  has_work_ = true;
+  if (!format.is_open()) {
+    for (const RowColumn& column : parse_fixed(format, from.slot, std::move(columns))) set(column);
+    return;
+  }
+  objects_.push_back({.format = format, .text = from.slot});
+  parser_of(objects_.back());
+  for (size_t place = 0; place < columns_.size(); ++place) {
+    RowColumn column = columns_[place];
+    column.slot = first_present(member_of(objects_.back(), {{column.name}}), column.slot, column.name);
+    column.type.reset();
+    columns_.replace(place, std::move(column));
+  }
+}
+
+rows::Slot RowScope::json(bool keeps_nan, std::string packed_schema) {
+  std::vector<rows::Slot> objects;
+  objects.reserve(objects_.size());
+  for (Object& object : objects_) objects.push_back(member_of(object, {}));
+  // The writer replaces these two members in place, so the bounds come first.
+  if (is_open() && objects_.front().follows_bounds)
+    objects.front() = compute(rows::call_expression(
+        "join_objects",
+        {text_constant(R"({"window_start":null,"window_end":null})"), rows::column_expression(objects.front(), "row"),
+         text_constant(""), text_constant("window_start"), text_constant("window_end")}));
+  const rows::Slot slot = write(keeps_nan ? rows::Write::Kind::kJsonWithNan : rows::Write::Kind::kJson,
+                                rules->has_distinct_json_keys ? with_distinct_names(columns()) : columns());
+  std::get<rows::Write>(program_.steps.back()).objects = std::move(objects);
+  std::get<rows::Write>(program_.steps.back()).packed_schema = std::move(packed_schema);
+  return slot;
+}
+
+rows::Slot RowScope::line() {
+  if (record_) return record_->text;
+  return is_open() ? json() : write(rows::Write::Kind::kCsv, columns(), dialect_);
 }
 }  // namespace rs
