@@ -10,7 +10,7 @@ FILE_MEDIAN, FILE_95, FILE_HARD = 150, 600, 800
 FUNCTION_95, FUNCTION_HARD = 45, 70
 PURE_VIRTUALS, CONSTRUCTOR_ARGUMENTS = 7, 6
 LARGEST_FILE = 1_000_000
-OPTION_CASTS = 19
+OPTION_CASTS = 15
 
 REAL = "src/io/real/"  # the only place that touches the system
 COMPOSING_MODULES = ("embedded", "spark", "node", "worker", "pgwire", "serve", "main", "sim")

@@ -55,8 +55,8 @@ class Tidy(unittest.TestCase):
         self.keeps(verbs | {"src/node/a.cc": 'bool f(Text command) { return command == "top"; }\n'})
 
     def test_option_casts(self):
-        allowed = {"src/node/a.cc": "auto* a = options_of<TopSpec>(verb);\n" * 19}
-        places = [f"src/node/a.cc:{line}" for line in range(1, 20)]
+        allowed = {"src/node/a.cc": "auto* a = options_of<TopSpec>(verb);\n" * 15}
+        places = [f"src/node/a.cc:{line}" for line in range(1, 16)]
         for cast in ("options_of<weighted::Gate>(verb)", "dynamic_cast<const JoinVerb*>(verb)",
                      "static_cast<const VerbOf<TopSpec>&>(verb)"):
             text = f"auto b = {cast};\n"

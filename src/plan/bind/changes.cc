@@ -259,10 +259,9 @@ Edge keep_expired_rows(const LogicalPlan& plan, const LogicalNode& sink, RowBuil
   const LogicalNode* before = &plan.nodes[sink.inputs.at(0)];
   while (before->fused && before->stage.type() != VerbType::kFilter && before->inputs.size() == 1)
     before = &plan.nodes[before->inputs[0]];
-  const auto* const top = before->verb ? options_of<weighted::WeightedTop>(*before->verb) : nullptr;
-  const auto* const upserts = before->converter ? options_of<weighted::UpsertsToWeights>(*before->converter) : nullptr;
-  const bool expires = (top != nullptr && top->expiry_micros > 0) ||
-                       (upserts != nullptr && upserts->expiry_micros > 0 && before->stage.origin);
+  const VerbFacts own = facts_of(before->verb);
+  const bool expires = (own.ranking != nullptr && own.expiry_micros > 0) ||
+                       (facts_of(before->converter).expiry_micros > 0 && before->stage.origin);
   if (!expires) return edge;
   drop_deletions(rows);
   edge.has_weights = false;

@@ -123,7 +123,7 @@ class LineStageTranslator {
     const bool names_key = verb.names_key(stage_.argv);
     if (!names_key) rows.set_keys(rows.columns());
     RS_ASSIGN_OR_RETURN(planned, verb.plan_rows(call, &rows));
-    const auto* const planned_spec = options_of<StatsSpec>(*planned.verb);
+    const auto* const planned_spec = planned.verb->facts().aggregates;
     RS_CHECK(planned_spec != nullptr, "a simple aggregate with a key or a number is planned as stats");
     StatsSpec spec = *planned_spec;
     RS_ASSIGN_OR_RETURN(slots, run(spec.program));
@@ -153,7 +153,7 @@ class LineStageTranslator {
   Status top(const VerbDescriptor& verb) {
     RowBuilder rows;
     RS_ASSIGN_OR_RETURN(planned, verb.plan_rows(call_of(stage_), &rows));
-    TopSpec spec = *options_of<TopSpec>(*planned.verb);
+    TopSpec spec = *planned.verb->facts().ranking;
     const Datum& line = frame_.line;
     const bool follows_aggregate = line.kind == Datum::Kind::kRow && line.parts.size() > 1 &&
                                    line.dialect.separator == '\t' && value_of(line.parts.back()).type != Type::kText;
