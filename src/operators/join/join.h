@@ -21,8 +21,6 @@ struct JoinFacts {
   bool waits_for_right = false;  // See JoinSpec.
   bool keeps_all_rows = false;   // It has neither `within` nor a window, and is no temporal join.
   bool stores_right = false;     // It has `store=right`.
-  // Describes the keys and the columns that it stores. An update can keep the state only if this stays the same.
-  std::string stored_form = {};
 };
 // Both require a complete verb of plan_join(). join_facts() also accepts one that was read from a stored plan.
 JoinFacts join_facts(const Verb& join);

@@ -484,8 +484,7 @@ JoinFacts join_facts(const Verb& join) {
       .emits_unmatched = emits_unmatched(spec.type),
       .waits_for_right = spec.waits_for_right(),
       .keeps_all_rows = !spec.is_timed() && (spec.as_of == AsOf::kNo || spec.has_weights) && spec.expiry_micros == 0,
-      .stores_right = verb->stores_right,
-      .stored_form = spec.stored_form};
+      .stores_right = verb->stores_right};
 }
 
 VerbPtr join_input_verb(const Verb& join, size_t side, bool filters) {

@@ -33,7 +33,7 @@ struct JoinSpec {
   std::optional<rows::FixedWindows> windows = {};
   bool follows_epoch_time = false;  // The time of a row is that of its epoch.
   uint32_t right_values = 1;        // In the stored rows of the right input.
-  std::string stored_form = {};     // See JoinFacts.
+  std::string stored_form = {};     // Its keys and stored columns, which an update must keep.
   bool has_weights = false;         // It is stored as the name of the form.
   int64_t shift_micros = 0;  // With `within`: it is added to the time of each left row, and to the left watermark.
   // The join may leave out the pairs that fail these. It has none with times or weights, or if it marks_matches().
