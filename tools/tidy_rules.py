@@ -28,6 +28,9 @@ SHARED_WORDS = re.compile(r"\bstd::(?:atomic\w*|mutex|shared_mutex|condition_var
 SHARED_FILES = re.compile(LIBRARY + r"|^src/io/real/|^src/base/log|(?:^|[/_])(?:queue|metrics|buffer|progress)"
                           r"|^src/connectors/external/aws_roles[.]")
 ENDINGS = re.compile(r"(?<![\w.>:])(?:std::|::)?(?:_?exit|_Exit|quick_exit|abort|terminate)\s*\((?!\s*\)\s*(?:=|const|override|\{))")
+PARSE_JOB = re.compile(r"(?<!StatusOr<JobSpec> )\bparse_job\(")
+# The places where the text of a job arrives, with their numbers of calls.
+TYPED_JOBS = {"src/node/jobs/requested_job.cc": 1}
 ENDING_FILES = ("src/main/", REAL, "src/base/check.cc")
 VAGUE = "Util|Utils|Utility|Helper|Helpers|Common|Manager|Misc"
 VERB_DECLARATION = re.compile(r'(?:\.example = \{|describe_fold<\w+>\()"(\w+)"')
@@ -253,6 +256,15 @@ def revisions(tree: list[Source]) -> Iterator[tuple[str, int, str]]:
                 yield source.path, line, f"{words}: test a field of Rules (base/rules.h), and not the job's revision"
 
 
+def job_texts(tree: list[Source]) -> Iterator[tuple[str, int, str]]:
+    """A job is a value. Its text is parsed only where a user has typed it, or where an earlier release has stored no more."""
+    for source in tree:
+        if source.module and not source.is_test and "/released/" not in source.path:
+            calls = list(offences(source, source.code, PARSE_JOB))
+            for line, _ in calls[TYPED_JOBS.get(source.path, 0):]:
+                yield source.path, line, "parse_job: pass a JobSpec, build one, or read the stored definition"
+
+
 def unfinished(tree):
     for source in tree:
         for line, word in offences(source, source.text, UNFINISHED):
@@ -302,4 +314,4 @@ def large_files(tree):
 
 
 RULES = (edges, halves, file_length, function_length, interfaces, constructors, door, sharing, endings, names, verb_names,
-         option_casts, revisions, unfinished, dead_code, machine_paths, sleeping_tests, harness, large_files)
+         option_casts, revisions, job_texts, unfinished, dead_code, machine_paths, sleeping_tests, harness, large_files)

@@ -64,6 +64,12 @@ class Tidy(unittest.TestCase):
             self.keeps(allowed | {"src/operators/b.cc": text, "src/node/b_test.cc": text})
         self.keeps(allowed | {"src/node/b.cc": "auto* b = dynamic_cast<const Verb*>(spec);\n"})
 
+    def test_job_texts(self):
+        call = "auto f(Text text) { return parse_job(text); }\n"
+        self.breaks("job_texts", {"src/node/a.cc": call}, "src/node/a.cc:1")
+        self.breaks("job_texts", {"src/node/jobs/requested_job.cc": call * 2}, "src/node/jobs/requested_job.cc:2")
+        self.keeps({"src/node/jobs/requested_job.cc": call, "src/node/released/a.cc": call, "src/node/a_test.cc": call})
+
     def test_revisions(self):
         for test in ("graph_.revision >= 2", "job.revision.number < kRevision040", "level > job->revision.number",
                      "rows->revision < kNewRevision", "plan.revision > 0", "!job.revision.former_ends",

@@ -704,7 +704,7 @@ paths:
         Input files and uploaded programs must already exist in the cluster. A job without a sink gets a new output
         file, which the response names. If you receive no response, send the same body to any node: requests with the
         same request_id start at most one job. If a job already has the name, the request attaches to it, resumes it or
-        reports that it has finished, and the input need not exist. The body can have up to 1 MiB.
+        reports that it has finished, and the input need not exist. The body can have up to 4 MiB.
       requestBody:
         required: true
         content: { application/json: { schema: { $ref: "#/components/schemas/JobRequest" } } }
@@ -756,6 +756,7 @@ paths:
               required: [text]
               properties:
                 text: { type: string, description: the job as one line }
+                definition: { type: string, format: byte, description: "as in a submission" }
                 sink_content: { type: string, description: "the columns of the result, which `rainstorm check` encodes for a job with `lookup`; or `sample`, with an optional revision, to only sample the source" }
       responses:
         "200":
@@ -767,6 +768,7 @@ paths:
                 required: [text]
                 properties:
                   text: { type: string, description: "the job, with the options of the CSV tables that were recognized in those sources" }
+                  definition: { type: string, format: byte, description: "the definition of that job, if the request had one" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs/{job}/resume:
     post:
@@ -1174,9 +1176,11 @@ components:
       properties:
         text: { type: string, description: "SOURCE | STAGE | ... > SINK, using files and streams of the cluster" }
         typed: { type: string, description: "the text to show in listings: the job as typed, before its local files were uploaded" }
+        definition: { type: string, format: byte, description: "the job as the command has encoded it (docs/internals/formats/plan.md). With it, `text` is only shown" }
+        typed_definition: { type: string, format: byte, description: "the same for `typed`" }
         classic: { type: boolean, default: false, description: "disable chaining, shuffle by key between all stages, emit running values, and write a single output file" }
         exactly_once: { type: boolean, default: true }
-        query: { type: string, format: byte, description: "if the command has compiled `text` from SQL: the script, the places of the stages in it and the sampled types (docs/internals/formats/plan.md). It is ignored while a node runs release 0.4.0" }
+        query: { type: string, format: byte, description: "without `definition`, if the command has compiled `text` from SQL: the script, the places of the stages in it and the sampled types (docs/internals/formats/plan.md). It is ignored while a node runs release 0.4.0" }
         compresses: { type: boolean, description: "ignored; a node of release 0.4.0, which would write plain text to a name in .gz or .zst, refuses a request that has it" }
         emit_changes: { type: boolean, default: false, description: "emit a line for every change of a keyed result" }
         rate:
@@ -1347,6 +1351,19 @@ components:
         changes: { type: array, items: { type: string }, description: "only in the response to an update: what it changes" }
         changes_views: { type: boolean, description: "only in the response to an update: present if it changes the served views" }
         failed_update: { type: string, description: "why the last update was given up, if it was" }
+        facts:
+          type: object
+          description: "what the job's definition says, because `text` has at most 4,096 bytes. A job that began under release 0.5.0 or earlier may lack it"
+          required: [sources, sinks]
+          properties:
+            digest: { type: string, description: "equal for jobs that differ at most in spacing and quoting" }
+            sources: { type: array, items: { type: string }, description: "their schemes, each once" }
+            sinks: { type: array, items: { type: string }, description: "their schemes, each once" }
+            has_changing_rows: { type: boolean, description: "present if a source gives changes or a sink takes them" }
+            follows_postgres: { type: boolean, description: "present if a source holds a replication slot" }
+            branch_outputs: { type: array, items: { type: string }, description: "the sinks of its branches. After 512 bytes the list ends with `...`" }
+            scripts: { type: array, items: { type: string }, description: "the scripts that its programs name, cut in the same way" }
+            inferred_time: { type: string, description: "the ORDER BY of a window function that is taken for event time" }
         plan_file: { type: string, description: "the name in HyDFS of the plan that runs, if an update has replaced the first" }
         changing: { type: boolean, description: "present while an update or a rescale has not taken effect yet" }
         partial: { type: boolean, description: "whether a finite job was drained before the end of its input" }

@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <functional>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "api/caller.h"
 #include "api/handlers.h"
 #include "api/job_diagnosis_json.h"
@@ -17,6 +19,17 @@ void add_event_time(const JobTime& time, Json* job) {
     (*job)["watermark"] = time_text(std::clamp(*time.watermark_micros, int64_t{0}, INT64_MAX / 1000) * 1000);
   if (!time.partition.empty()) (*job)["held_by"] = {{"partition", time.partition}, {"state", time.partition_state}};
   job->update({{"late_rows", time.late_rows}, {"ahead_rows", time.ahead_rows}});
+}
+
+Json json_of(const DefinitionFacts& facts) {
+  Json json = {{"sources", facts.sources}, {"sinks", facts.sinks}};
+  if (facts.digest != 0) json["digest"] = absl::StrCat(absl::Hex(facts.digest, absl::kZeroPad16));
+  if (facts.has_changing_rows) json["has_changing_rows"] = true;
+  if (facts.follows_postgres) json["follows_postgres"] = true;
+  if (!facts.branch_outputs.empty()) json["branch_outputs"] = facts.branch_outputs;
+  if (!facts.scripts.empty()) json["scripts"] = facts.scripts;
+  if (!facts.inferred_time.empty()) json["inferred_time"] = facts.inferred_time;
+  return json;
 }
 
 Json json_of(const JobInfo& job) {
@@ -52,6 +65,7 @@ Json json_of(const JobInfo& job) {
   if (job.event_time) add_event_time(*job.event_time, &json);
   if (!job.submitted_by.empty()) json["submitted_by"] = job.submitted_by;
   if (!job.sql.empty()) json["sql"] = job.sql;
+  if (job.facts) json["facts"] = json_of(*job.facts);
   if (job.why) json["why"] = diagnosis_json(*job.why);
   return json;
 }
@@ -157,15 +171,13 @@ StatusOr<ApiReply> post_job(const ApiRequest& request, const NodeService& node) 
 }
 
 StatusOr<ApiReply> post_connection_check(const ApiRequest& request, const NodeService& node) {
-  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"text", "sink_content"}));
-  RS_ASSIGN_OR_RETURN(text, read_text(body, "text"));
-  RS_ASSIGN_OR_RETURN(content, body.contains("sink_content") ? read_text(body, "sink_content") : std::string());
-  return begin(
-      node,
-      {.kind = JobOrder::Kind::kSubmit, .request = {.text = text, .only_connects = true, .sink_content = content}},
-      [](const JobAnswer& answer) -> StatusOr<ApiReply> {
-        return json_reply({{"text", answer.changes.empty() ? "" : answer.changes.front()}});
-      });
+  RS_ASSIGN_OR_RETURN(job, read_connection_check(request.http));
+  return begin(node, {.kind = JobOrder::Kind::kSubmit, .request = job},
+               [defined = !job.definition.empty()](const JobAnswer& answer) -> StatusOr<ApiReply> {
+                 Json json = {{"text", answer.changes.empty() ? "" : answer.changes.front()}};
+                 if (defined && answer.changes.size() > 1) json["definition"] = absl::Base64Escape(answer.changes[1]);
+                 return json_reply(json);
+               });
 }
 
 StatusOr<ApiReply> post_resume(const ApiRequest& request, const NodeService& node) {

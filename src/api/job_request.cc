@@ -31,8 +31,8 @@ std::vector<std::string_view> fields_of(Kind kind) {
                                           "memory_bytes",
                                           "latency_ms"};
   if (kind != Kind::kResume)
-    fields.insert(fields.end(),
-                  {"text", "typed", "classic", "exactly_once", "emit_changes", "rate", "compresses", "query"});
+    fields.insert(fields.end(), {"text", "typed", "classic", "exactly_once", "emit_changes", "rate", "compresses",
+                                 "query", "definition", "typed_definition"});
   if (kind == Kind::kSubmit)
     fields.insert(fields.end(), {"marks", "dry_run", "name", "request_id", "fresh", "overwrite", "keep_state_ms",
                                  "from_snapshot", "snapshot_every_ms", "snapshot_to", "snapshot_keep", "submitted_by"});
@@ -160,11 +160,14 @@ Status read_retries(const Json& body, JobRequest* job) {
   return Ok();
 }
 
-Status read_query(const Json& body, JobRequest* job) {
-  const auto given = body.find("query");
-  if (given == body.end() || (given->is_string() && absl::Base64Unescape(given->get<std::string>(), &job->query)))
-    return Ok();
-  return bad_field("query", "a string in base64");
+Status read_encoded(const Json& body, JobRequest* job) {
+  for (const auto& [name, value] : {std::pair("query", &job->query), std::pair("definition", &job->definition),
+                                    std::pair("typed_definition", &job->typed_definition)}) {
+    const auto given = body.find(name);
+    if (given != body.end() && (!given->is_string() || !absl::Base64Unescape(given->get<std::string>(), value)))
+      return bad_field(name, "a string in base64");
+  }
+  return Ok();
 }
 
 Status read_missing_history(const Json& body, JobRequest* job) {
@@ -201,12 +204,21 @@ StatusOr<JobRequest> read_job_request(const io::HttpRequest& http, Kind kind) {
     job.text = text;
   }
   for (const auto read :
-       {read_scalars, read_rates, read_retries, read_files, read_variables, read_query, read_missing_history})
+       {read_scalars, read_rates, read_retries, read_files, read_variables, read_encoded, read_missing_history})
     RS_RETURN_IF_ERROR(read(body, &job));
   RS_RETURN_IF_ERROR(check_submission(job));
   if (job.rate < 0 && kind != Kind::kUpdate) return bad_field("rate", "tuples per second (0 for no limit)");
   RS_CHECK(kind == Kind::kSubmit || (job.name.empty() && !job.fresh), "only a submission names or replaces a job");
   RS_CHECK(job.text.empty() == (kind == Kind::kResume), "a resumed job keeps its text");
+  return job;
+}
+
+StatusOr<JobRequest> read_connection_check(const io::HttpRequest& http) {
+  RS_ASSIGN_OR_RETURN(body, read_object(http, {"text", "definition", "sink_content"}));
+  RS_ASSIGN_OR_RETURN(text, read_text(body, "text"));
+  RS_ASSIGN_OR_RETURN(content, body.contains("sink_content") ? read_text(body, "sink_content") : std::string());
+  JobRequest job{.text = text, .only_connects = true, .sink_content = content};
+  RS_RETURN_IF_ERROR(read_encoded(body, &job));
   return job;
 }
 }  // namespace rs

@@ -12,6 +12,7 @@
 
 #include "api/job_diagnosis.h"
 #include "api/job_metrics.h"
+#include "base/definition_facts.h"
 #include "base/snapshot_schedule.h"
 #include "base/status.h"
 #include "base/update_history.h"
@@ -61,13 +62,15 @@ struct JobRequest {
   std::optional<uint64_t> retry_for_ms;
   uint64_t keep_state_ms = 0;  // How long the job can be resumed after it has failed or was stopped. 0: the default
   bool skip_missing = false;   // Continue after input that retention has removed.
-  bool only_connects = false;  // Try the external ends, and start nothing. The answer's one change is the new text.
+  bool only_connects = false;  // Try the external ends, and start nothing. The changes are the new text and definition.
   std::string sink_content;    // With `only_connects`: empty, or the result of encode_sink_content().
   std::string from_snapshot;   // The HyDFS file with the job that this one continues (lifecycle/restored_job.h).
   SnapshotSchedule snapshots;
   bool force = false;        // Resume a job although it was stopped for a snapshot.
   std::string submitted_by;  // The name of the caller's token, or empty.
   std::string query;         // If `text` was compiled from SQL: the result of encode_query().
+  // The results of encode_definition() for `text` and `typed`. A text that has one is only shown.
+  std::string definition, typed_definition;
   // The remaining members are those of an update.
   History history = History::kAsk;
   bool accepts_loss = false;  // It may lose the history of views and sinks that it does not name.
@@ -112,6 +115,7 @@ struct JobInfo {
   std::string failed_update = {};  // Why its last update was given up, if it was.
   std::string plan_file = {};      // The name in HyDFS of the plan that runs, if an update has replaced the first.
   std::optional<uint64_t> wal_bytes = {};  // What PostgreSQL keeps for its replication slots, also while it is stopped.
+  std::optional<DefinitionFacts> facts = {};
 };
 
 struct JobTask {  // a process, as people see it

@@ -73,7 +73,7 @@ enum class Access {
 };
 
 inline constexpr size_t kMostRequestBytes = 64 << 10;  // of a body
-inline constexpr size_t kJobRequestBytes = 1 << 20;    // A job's request lists its files and variables.
+inline constexpr size_t kJobRequestBytes = 4 << 20;  // A job's request has its definition, its files and its variables.
 inline constexpr size_t kStorageRequestBytes = storage::kMaxTextBytes + (8 << 10);
 
 struct Route {

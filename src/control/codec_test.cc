@@ -134,6 +134,10 @@ TEST(ControlCodec, ARecordKeepsItsQueryAndThatOfItsUpdate) {
   EXPECT_EQ(decode_record(encode_record(record)).value(), record);
   record.sql = "SELECT 1";
   EXPECT_EQ(decode_record(encode_record(record)).value(), record);
+  record.next->update->facts = {7, {"stream"}, {"http", "hydfs"}, true, false, true, {"hydfs:a"}, {"a.py"}, "ts"};
+  EXPECT_EQ(decode_record(encode_record(record)).value(), record);
+  record.facts = {.digest = 8, .has_changing_rows = true};
+  EXPECT_EQ(decode_record(encode_record(record)).value(), record);
 }
 
 TEST(ControlCodec, ALargeJobFitsInTheMetaStore) {

@@ -75,6 +75,7 @@ JobRecord next_layout(const JobFacts& facts, Epoch last) {
     if (!update->text.empty()) {
       next.text = update->text;
       next.sql = update->sql;
+      next.facts = update->facts;
     }
     next.scaling = update->scaling;
   }

@@ -10,10 +10,11 @@ namespace rs {
 namespace {
 // Each format has more fields than the one before.
 constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3, kResumeFormat = 4, kLateRowsFormat = 5,
-               kSubmitterFormat = 6, kSqlFormat = 7, kFillFormat = 8, kFormerSourcesFormat = 9;
+               kSubmitterFormat = 6, kSqlFormat = 7, kFillFormat = 8, kFormerSourcesFormat = 9, kFactsFormat = 10;
 
 // A record is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char record_format(const JobRecord& record) {
+  if (record.facts || (record.next && record.next->update && record.next->update->facts)) return kFactsFormat;
   if (record.former_tuples_in > 0 || record.former_bytes_in > 0 || (record.next && record.next->remaining_sources > 0))
     return kFormerSourcesFormat;
   const PlanChange update = record.next ? record.next->update.value_or(PlanChange()) : PlanChange();
@@ -77,6 +78,11 @@ void fields_of(PlanChange& change, Fields& f) {
   f(change.text, change.scaling);
 }
 template <class Fields>
+void fields_of(DefinitionFacts& facts, Fields& f) {
+  f(facts.digest, facts.sources, facts.sinks, facts.sends_requests, facts.has_changing_rows, facts.follows_postgres,
+    facts.branch_outputs, facts.scripts, facts.inferred_time);
+}
+template <class Fields>
 void fields_of(KeptState& kept, Fields& f) {
   f(kept.until_wall_ns, kept.draining, kept.former_tuples_out);
 }
@@ -109,6 +115,9 @@ void record_fields(char format, JobRecord& record, Fields& f) {
   if (format < kFormerSourcesFormat) return;
   f(record.former_tuples_in, record.former_bytes_in);
   if (record.next) f(record.next->remaining_sources);
+  if (format < kFactsFormat) return;
+  f(record.facts);
+  if (record.next && record.next->update) f(record.next->update->facts);
 }
 
 bool needs_current_release(const JobRecord& record) {

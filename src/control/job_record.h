@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/definition_facts.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/uuid.h"
@@ -42,6 +43,7 @@ struct PlanChange {  // What an update changes in the record when it takes effec
   std::string sql = {};
   uint32_t fill_logs = 0;          // Unless it is zero, a fill writes so many logs after the drain (V5).
   uint32_t staying_processes = 0;  // So many of the first processes stay on their nodes, so that the views do.
+  std::optional<DefinitionFacts> facts = {};
   bool operator==(const PlanChange&) const = default;
 };
 
@@ -66,7 +68,7 @@ struct KeptState {
 struct JobRecord {
   std::string id;    // "j12"
   Uuid spec;         // the HyDFS file that holds the SubmittedJob of the present layout
-  std::string text;  // as it was typed, at most kMostRecordText bytes, for lists
+  std::string text;  // as it was typed, at most kMostRecordText bytes, only to be shown
   JobState state = JobState::kRunning;
   // kFailed: the error. kFinished: why the result is partial, if it is. Before the end: the failure being retried.
   std::string reason;
@@ -100,6 +102,8 @@ struct JobRecord {
   uint32_t fill_logs = 0;                              // The most that a fill has begun to write in this layout.
   std::string failed_update = {};                      // Why the last update was given up. The next one removes it.
   uint64_t former_tuples_in = 0, former_bytes_in = 0;  // Read by source tasks that a rescale has removed.
+  // They are stored from kLevel060 on. control/released/recorded_text.h stands in for them before that.
+  std::optional<DefinitionFacts> facts = {};
   bool operator==(const JobRecord&) const = default;
 };
 constexpr size_t kMostRecordText = 4096;

@@ -45,6 +45,7 @@
 #include "plan/bind/dates.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/sink_table.h"
+#include "plan/definition_facts.h"
 #include "plan/plan.h"
 #include "plan/sample/parquet_ends.h"
 #include "plan/stored/definition.h"

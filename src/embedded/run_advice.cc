@@ -136,13 +136,6 @@ bool never_ends(const JobSpec& job) {
   return is_endless(job.source) || std::ranges::any_of(job.joined, is_endless);
 }
 
-bool reads_changes(const JobSpec& job) {
-  const auto deletes = [](const SourceSpec& source) {
-    return has_changing_rows(source) || has_change_messages(source);
-  };
-  return deletes(job.source) || std::ranges::any_of(job.joined, deletes);
-}
-
 void add_advice_on_declarations(std::string_view query, ErrorDetails* details) {
   if (!RE2::PartialMatch(std::string(query), R"((?i)\bcreate\s[\w\s]*\btable\s)")) return;
   details->emplace_back("next", "if CREATE TABLE declares the type of that column, also remove the type there");

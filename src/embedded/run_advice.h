@@ -17,8 +17,7 @@ struct RunFacts {
 
 Status with_advice(const Status& failure, const RunFacts& run);
 
-bool never_ends(const JobSpec& job);     // True if it has a live source without until=.
-bool reads_changes(const JobSpec& job);  // True if one of its sources can delete rows.
+bool never_ends(const JobSpec& job);  // True if it has a live source without until=.
 
 // A declared type converts its column before the query sees it, so a repair within the query would not help. If the
 // script may declare types, this says so after the advice on a value that has the wrong type.

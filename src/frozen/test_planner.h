@@ -210,7 +210,8 @@ class Planner {
   }
 
   // Moves the local ends of the job to the cluster, and writes its tables down for the node.
-  JobRequest request_for(JobSpec job, PinnedTables* tables) const {
+  // A command sends definitions unless an older node is alive, as one is when a job begins with an earlier revision.
+  JobRequest request_for(JobSpec job, bool sends_definitions, PinnedTables* tables) const {
     for (size_t input = 0; input < job.inputs(); ++input) {
       SourceSpec& source = job.source_of(input);
       if (!source.on_cluster()) source.paths = {{source.paths.empty() ? "in" : stored_name(source.paths[0].text)}};
@@ -220,6 +221,7 @@ class Planner {
     for (const uint32_t branch : job.sinks())
       if (job.sink_of(branch).is_local_file()) job.sink_of(branch).scheme = "hydfs";
     JobRequest request{.typed = one_line(job), .classic = job_.classic, .emit_changes = job_.emit_changes};
+    if (sends_definitions) request.typed_definition = encode_definition(as_typed_job(job));
     for (size_t input = 0; input < job.inputs(); ++input)
       if (SourceSpec& source = job.source_of(input); source.table) source.options = words_of(*source.table);
     for (StageSpec& stage : job.stages) {
@@ -228,7 +230,10 @@ class Planner {
       stage.argv.push_back(stage.reads);
     }
     request.text = one_line(job);
-    request.query = encode_query(query_facts_of(job));
+    if (sends_definitions)
+      request.definition = encode_definition(as_printed(job));
+    else
+      request.query = encode_query(query_facts_of(job));
     return request;
   }
 
@@ -239,7 +244,7 @@ class Planner {
   StatusOr<SubmittedJob> submit() const {
     RS_RETURN_IF_ERROR(spec_.status());
     PinnedTables tables;
-    const JobRequest request = request_for(*spec_, &tables);
+    const JobRequest request = request_for(*spec_, revision_.number == kCurrentRevision, &tables);
     RS_ASSIGN_OR_RETURN(requested, read_requested_job(request));
     auto& [job, typed] = requested;
     job.revision = revision_;
@@ -276,7 +281,7 @@ class Planner {
     setting.resolve = [](const JobSpec& each, size_t input, bool) {
       return AddedInput{resolve(each.source_of(input)), {.first_start = kStartSeconds}};
     };
-    JobRequest request = request_for(std::move(job), &setting.tables);
+    JobRequest request = request_for(std::move(job), true, &setting.tables);
     request.history = history;
     JobRecord record{.id = kId};
     record.output = output_of_job(parse_job(old.text).value());

@@ -4,11 +4,15 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "cli/client/api_client.h"
 #include "cli/client/failover.h"
+#include "cli/client/jobs/job_definition.h"
 #include "cli/client/jobs/jobs.h"
 #include "cli/client/jobs/state_views.h"
+#include "plan/released/recorded_job.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {
@@ -81,13 +85,17 @@ io::HttpCall storage_call(storage::Request request) {
   return call;
 }
 
-StatusOr<JobSpec> check_connections(const std::string& text, ApiClient* client, const std::string& sink_content) {
-  Json body = {{"text", text}};
+StatusOr<JobSpec> check_connections(const JobSpec& job, ApiClient* client, const std::string& sink_content) {
+  const JobSpec sent = as_typed_job(job);
+  Json body = Json::object();
+  add_job_fields(sent, sent, client, &body);
   if (!sink_content.empty()) body["sink_content"] = sink_content;
   io::HttpCall call{
       .method = "POST", .target = "/api/v1/connections/check", .body = dumped(body), .answer_ms = kExternalAnswerMs};
   RS_ASSIGN_OR_RETURN(answer, ask_json(std::move(call), client));
-  return parse_job(text_in(answer, "text"));
+  std::string definition;
+  absl::Base64Unescape(text_in(answer, "definition"), &definition);
+  return job_of_record(text_in(answer, "text"), definition);
 }
 
 ConnectCluster cluster_connector(const std::string& cluster, const std::string& node, const Console& console,

@@ -20,5 +20,5 @@ constexpr int64_t kExternalAnswerMs = 300'000;
 
 // Has a node try the external ends of a job. The result has the options of the tables that it has recognized there.
 // `sink_content` is empty, or comes from encode_sink_content().
-StatusOr<JobSpec> check_connections(const std::string& text, ApiClient* client, const std::string& sink_content = "");
+StatusOr<JobSpec> check_connections(const JobSpec& job, ApiClient* client, const std::string& sink_content = "");
 }  // namespace rs

@@ -105,7 +105,7 @@ class Draft {
     add(check_output_names(*job_, nullptr));
     const JobSpec typed = *job_;
     if (errors == errors_.size() && !has_local_input(*job_))
-      add_unless_forbidden(recognize_tables("", &*job_, context_), first_name(job_->source));
+      add_unless_forbidden(recognize_tables({}, &*job_, context_), first_name(job_->source));
     const std::optional<JobPlan> planned = plan();
     if (errors_.empty()) try_samples(typed);
     Json json = response();

@@ -35,7 +35,7 @@ JobSpec job_with_known_tables(const Json& listed, const InspectorContext& contex
   if (has_options)
     read_table_options(&job).IgnoreError();
   else if (needs_sample_of_table && !has_local_input(job))
-    recognize_tables(text, &job, context).IgnoreError();
+    recognize_tables(job, &job, context).IgnoreError();
   return job;
 }
 

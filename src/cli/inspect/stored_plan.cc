@@ -51,11 +51,11 @@ StatusOr<JobSpec> job_of_plan(const SubmittedJob& plan, size_t most_files) {
   return job;
 }
 
-Status recognize_tables(const std::string& earlier_text, JobSpec* job, const InspectorContext& context) {
+Status recognize_tables(const JobSpec& earlier, JobSpec* job, const InspectorContext& context) {
   RS_CHECK(!has_local_input(*job), "an inspector reads no local file");
   JobSpec sampled = *job;
   sampled.sink = {};  // Its header is not needed, and may depend on lookups that have no tables yet.
-  RS_RETURN_IF_ERROR(prepare_table(&sampled, earlier_text, context.backend, context.client, nullptr).status());
+  RS_RETURN_IF_ERROR(prepare_table(&sampled, earlier, context.backend, context.client, nullptr).status());
   job->source = std::move(sampled.source);
   job->joined = std::move(sampled.joined);
   return read_table_options(job);

@@ -15,8 +15,9 @@ StatusOr<SubmittedJob> read_stored_plan(const InspectorContext& context);
 // The job as its tasks run it. Its sources name at most `most_files` files of the cluster, and no table is set yet.
 StatusOr<JobSpec> job_of_plan(const SubmittedJob& plan, size_t most_files);
 
-// Samples the job's tables as `submit` does, and sets them as a node does. `earlier_text` is that of the stored job.
-Status recognize_tables(const std::string& earlier_text, JobSpec* job, const InspectorContext& context);
+// Samples the job's tables as `submit` does, and sets them as a node does. `earlier` is the stored job, or an empty
+// one.
+Status recognize_tables(const JobSpec& earlier, JobSpec* job, const InspectorContext& context);
 // Fetches the tables that `submit` has uploaded for the job's lookups.
 Status fetch_lookup_tables(JobSpec* job, const StorageCall& call);
 

@@ -84,7 +84,7 @@ StatusOr<InputSize> inspect_through_node(size_t input, ApiClient* client, JobSpe
     sampled.sink.csv = job->sink.csv;  // The names of JSON then have the order of the records.
     if (job->pipelines() == 1) sampled.stages = job->stages;
     RS_RETURN_IF_ERROR(pin_schema_files(client->backend().directory, &sampled));
-    const Status prepared = prepare_table(&sampled, "", client->backend(), client, client->cancelled()).status();
+    const Status prepared = prepare_table(&sampled, {}, client->backend(), client, client->cancelled()).status();
     if (!sampled.source.table) return prepared;  // Any later error is about that sink's header.
     source.table = std::move(sampled.source.table);
   }

@@ -83,7 +83,7 @@ StatusOr<std::vector<TappableStage>> replan_stages(const SubmittedJob& plan, con
   RS_RETURN_IF_ERROR(fetch_lookup_tables(&job, storage_calls(context.client)));
   StatusOr<std::vector<TappableStage>> stages = cannot_tap(plan, "its table is not known");
   // The names that a sample of JSON has decide how a word in a condition is read, so the sample comes first.
-  if (JobSpec sampled = job; plan.planned_text.empty() && recognize_tables(plan.text, &sampled, context).ok())
+  if (JobSpec sampled = job; plan.planned_text.empty() && recognize_tables(job, &sampled, context).ok())
     stages = match_stages(std::move(sampled), plan);
   if (!stages.ok() && options_describe_tables(job, plan) && read_table_options(&job).ok())
     stages = match_stages(std::move(job), plan);

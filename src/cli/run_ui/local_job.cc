@@ -8,6 +8,7 @@
 #include "control/task_report.h"
 #include "node/jobs/diagnosis.h"
 #include "node/jobs/job_answers.h"
+#include "plan/definition_facts.h"
 #include "worker/task_process.h"
 
 namespace rs {
@@ -39,6 +40,7 @@ LocalJob::LocalJob(const RunOptions& options, const RunView& view, io::Clock* cl
       sampled_ns_(clock->now_ns()) {
   for (const RunView::Segment& segment : view.segments) describe(segment, described_.empty());
   record_ = {.id = kLocalJobId, .text = options.line.substr(0, kMostRecordText)};
+  record_.facts = facts_of_definition(options.job);
   record_.exactly_once = !options.at_least_once;
   record_.minted = described_.size();
   record_.submitted_wall_ns = clock->wall_ns();

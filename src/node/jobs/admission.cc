@@ -9,53 +9,44 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
+#include "control/released/recorded_text.h"
 #include "engine/graph.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/start_over.h"
-#include "plan/syntax/job_text.h"
-#include "plan/syntax/spelling.h"
+#include "plan/definition_facts.h"
+#include "plan/stored/definition.h"
 
 namespace rs {
 namespace {
 constexpr size_t kMostRequestIdBytes = 128;
 
-// Uploaded inputs get random names, so a job is recognized by what was typed.
-std::string typed_text(const JobRequest& request) {
-  return (request.typed.empty() ? request.text : request.typed).substr(0, kMostRecordText);
+// Uploaded inputs get random names, so a job is recognized by what was typed. `known` is a record or its update.
+template <class Known>
+bool is_same_job(const Known& known, const JobSpec& typed, uint64_t digest) {
+  if (!known.facts) return matches_recorded_text(known.text, typed);
+  return known.facts->digest == digest || (known.text.size() < kMostRecordText && known.text == typed.text);
 }
 
-// Spacing and quoting do not count. An earlier release stored `limit` for what is now written `exec limit`.
-bool is_same_text(const std::string& a, const std::string& b) {
-  if (a == b) return true;
-  StatusOr<JobSpec> first = parse_job(a), second = parse_job(b);
-  if (!first.ok() || !second.ok() || first->stages.size() != second->stages.size()) return false;
-  keep_programs(&*first, [&](size_t index) {
-    return is_revised_verb(first->stages[index]) && second->stages[index].kind == StageSpec::Kind::kProgram;
-  });
-  return one_line(*first) == one_line(*second);
-}
-
-Status name_taken(const JobRecord& record, const JobRequest& request) {
+Status name_taken(const JobRecord& record, const JobRequest& request, const std::string& typed) {
   const auto described = [&](const std::string& text, bool exactly_once) {
     if (record.exactly_once == request.exactly_once) return text;
     return text + (exactly_once ? " (exactly once)" : " (at least once)");
   };
   const bool can_change = !has_ended(record.state) || record.kept;
-  const std::string update = can_change
-                                 ? absl::StrCat("change it with rainstorm update ", request.name, " ",
-                                                quote_word(request.typed.empty() ? request.text : request.typed), ", ")
-                                 : "";
+  const std::string update =
+      can_change ? absl::StrCat("change it with rainstorm update ", request.name, " ", quote_word(typed), ", ") : "";
   const char* const replace = has_ended(record.state) ? "replace it with " : "stop it and use ";
   return make_error(ErrorId::kNameTaken,
                     absl::StrCat("the name ", request.name, " belongs to ", record.id, ", which is a different job"),
                     {{"existing", described(record.text, record.exactly_once)},
-                     {"submitted", described(typed_text(request), request.exactly_once)},
+                     {"submitted", described(typed.substr(0, kMostRecordText), request.exactly_once)},
                      {"next", absl::StrCat(update, replace, fresh_options(record), ", or choose another name")}});
 }
 
-std::vector<std::string> twin_warnings(const KnownJobs& jobs, const JobInfo& started) {
+std::vector<std::string> twin_warnings(const KnownJobs& jobs, const JobInfo& started, const JobSpec& typed) {
+  const uint64_t digest = facts_of_definition(typed).digest;
   for (const JobRecord* record : by_age(jobs)) {
-    if (has_ended(record->state) || record->id == started.id || !is_same_text(record->text, started.text)) continue;
+    if (has_ended(record->state) || record->id == started.id || !is_same_job(*record, typed, digest)) continue;
     const char* const effect =
         record->output == started.output && record->sink != kViewScheme ? ", and both write to the same output" : "";
     return {absl::StrCat("the same job is already running as ", record->id, effect,
@@ -75,7 +66,7 @@ Admission::Admission(JobHost* host, JobRequest request, Done done)
   else if (!requested_.ok())
     finish(requested_.status());
   else if (request_.only_connects)
-    check_.emplace(host_.deps(), request_, host_.cluster_level());
+    check_.emplace(host_.deps(), requested_->job, request_.sink_content, host_.cluster_level());
   else if (request_.name.empty() && !request_.fresh)
     decide();
   else
@@ -99,8 +90,8 @@ void Admission::catch_up() {
 
 void Admission::step() {
   if (std::exchange(decides_, false)) decide();
-  if (const auto text = check_ ? check_->take() : std::nullopt)
-    finish(text->ok() ? StatusOr<JobAnswer>(JobAnswer{.changes = {**text}}) : text->status());
+  if (const auto job = check_ ? check_->take() : std::nullopt)
+    finish(job->ok() ? StatusOr<JobAnswer>({.changes = {(*job)->text, encode_definition(**job)}}) : job->status());
   if (submission_) submission_->step();
   if (resumption_) resumption_->step();
 }
@@ -122,11 +113,12 @@ void Admission::decide() {
 // A job is also recognized by the text of an update that has not taken effect yet. The request's files then belong to
 // the next plan, which has them already.
 void Admission::continue_job(const JobRecord& record) {
-  const std::string text = typed_text(request_);
-  const bool is_current = is_same_text(record.text, text);
-  const bool is_next = record.next && record.next->update && is_same_text(record.next->update->text, text);
+  const JobSpec& typed = requested_->typed;
+  const uint64_t digest = facts_of_definition(typed).digest;
+  const bool is_current = is_same_job(record, typed, digest);
+  const bool is_next = record.next && record.next->update && is_same_job(*record.next->update, typed, digest);
   if ((!is_current && !is_next) || record.exactly_once != request_.exactly_once)
-    return finish(name_taken(record, request_));
+    return finish(name_taken(record, request_, typed.text));
   resumption_.emplace(&host_, record.id, is_current ? request_ : JobRequest(), done_, Resumption::Command::kSubmit);
 }
 
@@ -135,7 +127,8 @@ void Admission::start_job() {
   submission_.emplace(&host_, request_, *requested_, std::move(claim), [this](StatusOr<JobAnswer> answer) {
     if (is_conflict(answer.status()) && (!request_.name.empty() || !request_.request_id.empty())) return catch_up();
     if (answer.ok())
-      std::ranges::move(twin_warnings(host_.jobs(), answer->jobs.front()), std::back_inserter(answer->warnings));
+      std::ranges::move(twin_warnings(host_.jobs(), answer->jobs.front(), requested_->typed),
+                        std::back_inserter(answer->warnings));
     finish(std::move(answer));
   });
 }

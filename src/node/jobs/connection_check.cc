@@ -42,14 +42,12 @@ std::optional<uint32_t> revision_to_sample(const JobSpec& job, const std::string
 
 // `submit` asks for the columns of a source. That is part of a start, so nothing else is checked. Earlier releases ask
 // by sending a CSV source alone, and do not know the options of later revisions.
-StatusOr<std::string> try_connections(const std::string& text, const std::string& given_content, uint32_t level,
-                                      ExternalJob shared) {
-  RS_ASSIGN_OR_RETURN(job, parse_job(text));
+StatusOr<JobSpec> try_connections(JobSpec job, const std::string& given_content, uint32_t level, ExternalJob shared) {
   const std::optional<uint32_t> revision = revision_to_sample(job, given_content, level);
   const bool only_samples = revision.has_value();
   if (revision) job.revision.number = *revision;
   const bool is_former_request =
-      !only_samples && job.source.format == TableFormat::kCsv && text == one_line({.source = job.source});
+      !only_samples && job.source.format == TableFormat::kCsv && job.text == one_line({.source = job.source});
   shared.only_checks = !only_samples && !is_former_request;
   if (is_former_request) job.revision.number = kRevision030;
   for (size_t input = 0; input < job.inputs(); ++input) {
@@ -71,7 +69,7 @@ StatusOr<std::string> try_connections(const std::string& text, const std::string
     RS_RETURN_IF_ERROR(
         resolve_external(sink_to_resolve(job, branch), content, shared, sink_codec(job, branch)).status());
   }
-  return one_line(job);
+  return as_printed(job);
 }
 }  // namespace
 
@@ -81,11 +79,10 @@ ExternalJob external_job(const JobHost::Deps& deps, const std::string& name) {
   return {random_uuid(high, deps.random.next()), name, deps.external, deps.clock.wall_ns()};
 }
 
-ConnectionCheck::ConnectionCheck(const JobHost::Deps& deps, const JobRequest& request, uint32_t cluster_level)
+ConnectionCheck::ConnectionCheck(const JobHost::Deps& deps, const JobSpec& job, const std::string& sink_content,
+                                 uint32_t cluster_level)
     : call_(
           deps.external.threads,
-          [text = request.text, content = request.sink_content, cluster_level, job = external_job(deps, "")] {
-            return try_connections(text, content, cluster_level, job);
-          },
+          [=, shared = external_job(deps, "")] { return try_connections(job, sink_content, cluster_level, shared); },
           deps.wake) {}
 }  // namespace rs

@@ -5,17 +5,19 @@
 
 #include "connectors/external/resolve.h"
 #include "node/jobs/job_host.h"
+#include "plan/job.h"
 
 namespace rs {
 ExternalJob external_job(const JobHost::Deps& deps, const std::string& name);  // With a new UUID.
 
 class ConnectionCheck {
  public:
-  ConnectionCheck(const JobHost::Deps& deps, const JobRequest& request, uint32_t cluster_level);
-  // The result is the job's text with the options of the external tables that were recognized.
-  std::optional<StatusOr<std::string>> take() { return call_.take(); }
+  ConnectionCheck(const JobHost::Deps& deps, const JobSpec& job, const std::string& sink_content,
+                  uint32_t cluster_level);
+  // The result is the job with the options of the external tables that were recognized.
+  std::optional<StatusOr<JobSpec>> take() { return call_.take(); }
 
  private:
-  OneCall<StatusOr<std::string>> call_;
+  OneCall<StatusOr<JobSpec>> call_;
 };
 }  // namespace rs

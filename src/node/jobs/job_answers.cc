@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "base/time_text.h"
 #include "control/job_life.h"
+#include "control/released/recorded_text.h"
 #include "node/jobs/job_condition.h"
 #include "node/jobs/job_host.h"
 #include "plan/job.h"
@@ -97,8 +98,10 @@ JobInfo job_info(const JobRecord& record, int64_t wall_ns) {
   info.resumable_until_wall_ns = record.kept ? record.kept->until_wall_ns : 0;
   info.changing = record.next.has_value();
   info.failed_update = record.failed_update;
-  const bool repeats =
-      record.text.find("http") != std::string::npos && parse_job(record.text).value_or(JobSpec()).sends_requests();
+  info.facts = record.facts;
+  const bool repeats = record.facts ? record.facts->sends_requests
+                                    : record.text.find("http") != std::string::npos &&
+                                          facts_of_recorded_text(record.text).sends_requests;
   info.delivery = record.exactly_once && !repeats ? "exactly-once" : "at-least-once";
   info.output = record.output;
   info.sink = record.sink;

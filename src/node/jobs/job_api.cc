@@ -26,8 +26,8 @@ namespace {
 using Answer =
     std::shared_ptr<std::optional<StatusOr<JobAnswer>>>;  // shared with who answers: an operation may end first
 
-// Adds the names, the submitters and the queries of the jobs to an answer. Only the node that was asked needs to know
-// them.
+// Adds the names, the submitters, the queries and the facts of the jobs to an answer. Only the node that was asked
+// needs to know them.
 class Operation final : public JobOperation {
  public:
   // `step` owns whatever does the work.
@@ -42,6 +42,7 @@ class Operation final : public JobOperation {
       if (const KnownJob* known = host_.jobs().find(job.id)) {
         job.submitted_by = known->record.submitted_by;
         job.sql = known->record.sql;
+        job.facts = known->record.facts;
         if (known->record.layout > 1 && !has_ended(known->record.state)) job.plan_file = spec_name(known->record);
       }
     }

@@ -19,6 +19,7 @@
 #include "node/jobs/plan_sweep.h"
 #include "node/jobs/snapshot_orders.h"
 #include "node/jobs/wal_watch.h"
+#include "node/released/fact_migration.h"
 
 namespace rs {
 namespace {
@@ -399,6 +400,7 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
     cleanup_.stop();
     scaling_.reset();
     sweep_.reset();
+    migration_.reset();
     wal_.reset();
     if (leader_) monitors_ = {};
     return leader_.reset();
@@ -408,6 +410,7 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
     leader_.emplace(term);
     scaling_ = std::make_unique<JobScaling>(this, &monitors_);
     sweep_ = std::make_unique<PlanSweep>(this);
+    migration_ = std::make_unique<FactMigration>(this);
     wal_ = std::make_unique<WalWatch>(this);
     lead_ns_ = 0;
     leader_->hear(options_.node, worker_.report(known_), now_ns);
@@ -415,6 +418,7 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
   }
   next_ns_ = std::min(next_ns_, monitors_.step(known_, *leader_, now_ns, deps_.clock.wall_ns(), now_ns >= lead_ns_));
   sweep_->step();
+  migration_->step();
   next_ns_ = std::min(next_ns_, wal_->step());
   if (now_ns < lead_ns_) {
     next_ns_ = std::min(next_ns_, lead_ns_);

@@ -31,6 +31,7 @@
 #include "storage/service.h"
 
 namespace rs {
+class FactMigration;
 class JobScaling;
 class MetricSheet;
 class PlanSweep;
@@ -213,6 +214,7 @@ class JobHost {
   // These exist while this node leads. They are destroyed first, because their requests use the other members.
   std::unique_ptr<JobScaling> scaling_;
   std::unique_ptr<PlanSweep> sweep_;
+  std::unique_ptr<FactMigration> migration_;
   std::unique_ptr<WalWatch> wal_;
 };
 

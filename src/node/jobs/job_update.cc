@@ -20,6 +20,7 @@
 #include "node/jobs/start_over.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/external_plan.h"
+#include "plan/definition_facts.h"
 #include "plan/group_graph.h"
 #include "plan/lowering/shared_processes.h"
 #include "plan/query.h"
@@ -361,13 +362,19 @@ StatusOr<JobRecord> PlanUpdate::updated_record(JobRecord record) const {
   // With a fallback the new stages run from now on, so the text changes at once, and the next layout carries none.
   std::string text = attempt.plan.job.text.substr(0, kMostRecordText);
   std::string sql = listed_query(attempt.plan.job.definition.get()).substr(0, kMostRecordText);
+  std::optional<DefinitionFacts> facts;
+  // A node of an earlier release that returns can still read the record of a job that it knows.
+  const bool needs_facts = record.facts || text.size() == kMostRecordText;
+  if (needs_facts && host_.cluster_level() >= kLevel060) facts = facts_of_definition(requested_->typed);
   if (attempt.plan.fallback) {
+    record.facts = std::exchange(facts, std::nullopt);
     record.text = std::exchange(text, "");
     record.sql = std::exchange(sql, "");
   }
   if (attempt.plan.changes.empty()) return record;
   const SubmittedJob& next = attempt.plan.job;
   PlanChange change{std::move(text), attempt.plan.scaling, std::move(sql), static_cast<uint32_t>(next.filled.size())};
+  change.facts = std::move(facts);
   if (serves_views(attempt.current.graph) && serves_views(next.graph))
     change.staying_processes = static_cast<uint32_t>(next.graph.sources.size() + 1);
   if (attempt.plan.spec.sink.is_view()) record.output = output_name(attempt.plan.spec.sink);

@@ -47,7 +47,7 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
   ASSERT_EQ(read.answer.jobs.size(), 1U);
   const auto& [id, text, state, reason, delivery, output, begin, submitted, ended, seconds, in, out, bytes, total,
                tasks, restarts, duplicates, missing, rate, sink, endless, lag, expiring, name, partial, resumable,
-               changing, time, why, submitter, sql, failed_update, plan_file, wal_bytes] =
+               changing, time, why, submitter, sql, failed_update, plan_file, wal_bytes, facts] =
       read.answer.jobs[0];  // a field that is added is missed here
   EXPECT_EQ(std::tie(id, text, state, reason, delivery, output),
             std::tie(job.id, job.text, job.state, job.reason, job.delivery, job.output));
@@ -60,6 +60,7 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
             std::tie(job.missing_numbers, job.sink, job.endless, job.lag_bytes, job.expiring_bytes));
   EXPECT_EQ(std::tie(partial, resumable, changing), std::tie(job.partial, job.resumable_until_wall_ns, job.changing));
   EXPECT_EQ(submitter + failed_update + plan_file, "") << "the node that was asked adds it";
+  EXPECT_FALSE(facts.has_value()) << "the node that was asked adds them";
   ASSERT_TRUE(time.has_value());
   EXPECT_EQ(std::tie(time->watermark_micros, time->partition, time->partition_state, time->late_rows, time->ahead_rows),
             std::tuple(-5, "a.log", "idle", 6u, 7u));

@@ -28,6 +28,7 @@
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/output_names.h"
+#include "plan/definition_facts.h"
 #include "plan/query.h"
 #include "plan/sample/external_table.h"
 
@@ -407,6 +408,7 @@ void Submission::write_record() {
   RS_CHECK(!job_.processes.empty() && record_.spec != Uuid(), "a record names what was written, and who runs it");
   record_.text = job_.text.substr(0, kMostRecordText);
   record_.sql = listed_query(job_.definition.get()).substr(0, kMostRecordText);
+  if (host_.cluster_level() >= kLevel060) record_.facts = facts_of_definition(typed_);
   record_.exactly_once = job_.exactly_once;
   record_.submitted_wall_ns = host_.deps().clock.wall_ns();
   record_.input_bytes = input_bytes_;

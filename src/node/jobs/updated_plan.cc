@@ -12,6 +12,7 @@
 #include "control/job_life.h"
 #include "control/layout.h"
 #include "control/released/job_formats.h"
+#include "control/released/recorded_text.h"
 #include "engine/task/repair.h"
 #include "lifecycle/job_change.h"
 #include "lifecycle/rebuild.h"
@@ -25,6 +26,7 @@
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/output_names.h"
+#include "plan/definition_facts.h"
 #include "plan/plan.h"
 #include "plan/released/known_faults.h"
 #include "plan/sample/ends.h"
@@ -204,7 +206,8 @@ class UpdatePlanner {
       return make_error(ErrorId::kUpdateRefused, "another update has changed the script meanwhile",
                         {{"next", "repeat the statement"}});
     inputs_ = match_inputs(old_identity_, identity_);
-    retyped_ = one_line(typed) != one_line(parse_job(old_.text).value_or(old)) || !has_same_scripts(old, job);
+    const DefinitionFacts facts = record_.facts ? *record_.facts : facts_of_definition(job_of_recorded_text(old_.text));
+    retyped_ = facts_of_definition(typed).digest != facts.digest || !has_same_scripts(old, job);
     old_stages_ = old.stages;
     parsed_ = std::move(job);
     RS_RETURN_IF_ERROR(give_shipped_tables(tables_, &parsed_));

@@ -9,7 +9,6 @@
 #include "base/quote.h"
 #include "connectors/kafka/schemas/settings.h"
 #include "io/path.h"
-#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {
@@ -97,10 +96,8 @@ Status pin_schema_files(io::Directory* files, JobSpec* job) {
   return status;
 }
 
-std::string without_schema_pins(const std::string& line) {
-  StatusOr<JobSpec> job = parse_job(line);
-  if (!job.ok() || !has_schema_file(*job)) return line;
-  visit_ends(&*job, [](auto& end) { end.settings.erase(kPinnedSchema); });
-  return one_line(*job);
+JobSpec without_schema_pins(JobSpec job) {
+  visit_ends(&job, [](auto& end) { end.settings.erase(kPinnedSchema); });
+  return job;
 }
 }  // namespace rs

@@ -14,5 +14,5 @@ bool has_schema_file(const JobSpec& job);
 Status pin_schema_file(const Codec* codec, io::Directory* files, Settings* settings);
 Status pin_schema_files(io::Directory* files, JobSpec* job);  // For all ends of the job.
 
-std::string without_schema_pins(const std::string& line);  // Returns a job as people see it.
+JobSpec without_schema_pins(JobSpec job);  // Returns a job as people see it.
 }  // namespace rs

@@ -7,7 +7,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "plan/lowering/cluster_check.h"
 #include "plan/plan.h"
+#include "plan/stored/check_definition.h"
+#include "plan/stored/definition.h"
 #include "plan/stored/identity.h"
 #include "plan/syntax/job_file.h"
 #include "plan/syntax/job_text.h"
@@ -62,6 +65,33 @@ TEST(StoredPlan, AJobKeepsItsIdentityAsALineAndAsAFile) {
     EXPECT_EQ(identity_text(parse_job(one_line(job)).value()), identity.text());
     EXPECT_EQ(identity_text(parse_job_file("job.yaml", job_file_text(job, {}).value()).job), identity.text());
   }
+}
+
+TEST(StoredPlan, APrintedJobIsTheOneThatItsTextGives) {
+  for (uint32_t seed = 0; seed < 300; ++seed) {
+    JobSpec job = random_branching_job(seed);
+    for (size_t input = 0; input < job.inputs(); ++input) job.source_of(input).paths = {{"an upload"}};
+    const JobSpec printed = as_printed(job);
+    EXPECT_EQ(encode_definition(printed), encode_definition(parse_job(printed.text).value())) << printed.text;
+    EXPECT_TRUE(check_definition(printed).ok()) << printed.text;
+  }
+}
+
+// Whatever passes the check must be printed and bound without a crash.
+TEST(StoredPlan, AChangedByteOfADefinitionIsRefusedOrPlanned) {
+  size_t accepted = 0, refused = 0;
+  for (uint32_t seed = 0; seed < 20'000; ++seed) {
+    std::mt19937 random(seed);
+    std::string bytes = encode_definition(random_branching_job(seed / 200));
+    bytes[random() % bytes.size()] = static_cast<char>(random() % 4 > 0 ? random() % 5 : random());
+    const StatusOr<JobSpec> job = decode_definition(bytes);
+    if (!job.ok()) continue;
+    const bool is_sound = check_definition(*job).ok();
+    ++(is_sound ? accepted : refused);
+    if (is_sound) check_cluster_job(as_printed(*job), false, false).IgnoreError();
+  }
+  EXPECT_GT(accepted, 100U);
+  EXPECT_GT(refused, 100U);
 }
 
 TEST(StoredPlan, AChangedCharacterOfAJobIsAcceptedOrLocated) {

@@ -16,10 +16,12 @@ namespace {
 constexpr std::string_view kActs = "*?[\\";  // in a pattern
 
 // `submit` uploads the rows of a container file as JSON Lines.
+bool is_upload(const SourceSpec& source) {
+  return source.scheme == "hydfs" && (source.paths.empty() || source.paths[0].text.starts_with(".jobs/uploads/"));
+}
+
 std::string format_text(const SourceSpec& source) {
-  const bool is_upload =
-      source.scheme == "hydfs" && (source.paths.empty() || source.paths[0].text.starts_with(".jobs/uploads/"));
-  if (source.codec != nullptr && !is_upload) return std::string(source.codec->name);
+  if (source.codec != nullptr && !is_upload(source)) return std::string(source.codec->name);
   return source.format == TableFormat::kCsv ? "csv" : "json";
 }
 
@@ -125,9 +127,19 @@ StageSpec with_second_input(const JobSpec& job, StageSpec stage) {
   } else {
     text = start_words(job, stage.other_input, stage.other_branch) + stages;
   }
-  stage.arguments.replace(stage.second.begin, stage.second.end - stage.second.begin,
-                          stage.is_tee() || !stages.empty() ? "(" + text + ")" : text);
+  if (stage.is_tee() || !stages.empty()) text = "(" + text + ")";
+  stage.arguments.replace(stage.second.begin, stage.second.end - stage.second.begin, text);
+  stage.second.end = stage.second.begin + text.size();
   return stage;
+}
+
+std::string with_tasks(const StageSpec& stage) {
+  std::string text;
+  if (stage.parallel > 0) absl::StrAppend(&text, stage.parallel);
+  if (stage.parallel_most > 0) absl::StrAppend(&text, "-", stage.parallel_most);
+  if (stage.parallel > 0) absl::StrAppend(&text, "x ");
+  if (stage.framed || needs_exec(stage)) absl::StrAppend(&text, stage.framed ? "operator " : "exec ");
+  return text + stage_line(stage);
 }
 
 // Each stage follows " | ".
@@ -136,12 +148,7 @@ std::string stages_text(const JobSpec& job, size_t pipeline) {
   for (const StageSpec& stage : job.stages) {
     if (const std::optional<std::string> also = also_argument(job, stage, pipeline)) line += " | also " + *also;
     if (job.pipeline_of(stage) != pipeline || is_untyped(job, stage)) continue;
-    absl::StrAppend(&line, " |");
-    if (stage.parallel > 0) absl::StrAppend(&line, " ", stage.parallel);
-    if (stage.parallel_most > 0) absl::StrAppend(&line, "-", stage.parallel_most);
-    if (stage.parallel > 0) absl::StrAppend(&line, "x");
-    if (stage.framed || needs_exec(stage)) absl::StrAppend(&line, stage.framed ? " operator" : " exec");
-    absl::StrAppend(&line, " ", stage_line(with_second_input(job, stage)));
+    absl::StrAppend(&line, " | ", with_tasks(with_second_input(job, stage)));
   }
   return line;
 }
@@ -232,6 +239,31 @@ bool is_untyped(const JobSpec& job, const StageSpec& stage) {
 
 std::string one_line(const JobSpec& job) {
   return source_words(job.source) + stages_text(job, 0) + sink_words(job.sink);
+}
+
+JobSpec as_printed(const JobSpec& job) {
+  JobSpec printed = job;
+  printed.text = one_line(job);
+  for (size_t input = 0; input < job.inputs(); ++input) {
+    SourceSpec& source = printed.source_of(input);
+    source.table.reset();
+    if (is_upload(source)) source.codec = nullptr;
+  }
+  for (StageSpec& stage : printed.stages) {
+    if (is_untyped(job, stage)) continue;
+    stage = with_second_input(job, std::move(stage));
+    stage.builtin |= is_revised_verb(stage);
+    stage.table.reset();
+    stage.reads.clear();
+    if (!stage.origin) stage.text = with_tasks(stage);
+  }
+  return printed;
+}
+
+JobSpec as_typed_job(JobSpec job) {
+  job.query = nullptr;
+  for (StageSpec& stage : job.stages) stage.origin = nullptr;
+  return as_printed(job);
 }
 
 StatusOr<std::string> job_file_text(const JobSpec& job,

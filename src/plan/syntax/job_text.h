@@ -14,6 +14,11 @@ std::string format_prefix(const SinkSpec& sink);  // Such as "csv:". It is empty
 // The stage `lookup` up to its options, for a table in one file.
 StageSpec lookup_stage(const SourceSpec& table, const std::vector<std::string>& options);
 
+// Returns the job with one_line() as its `text`, and with each stage spelled as it is there. The tables that were read
+// for it are left out, as they are in that text. A plan keeps these spellings.
+JobSpec as_printed(const JobSpec& job);
+JobSpec as_typed_job(JobSpec job);  // The same without its query, as if a user had typed that text.
+
 // `options`: of `run`, by their long names. kSaveJob: a word is no UTF-8, which YAML can't hold.
 StatusOr<std::string> job_file_text(const JobSpec& job,
                                     const std::vector<std::pair<std::string, std::string>>& options);

@@ -16,7 +16,6 @@
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/output_names.h"
 #include "plan/bind/schema_files.h"
-#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {
@@ -39,7 +38,7 @@ StatusOr<JobSpec> planned_job(const RunOptions& run, ApiClient* client) {
   RS_RETURN_IF_ERROR(pin_schema_files(client->backend().directory, &job));
   for (size_t input = 0; input < job.inputs(); ++input)
     RS_RETURN_IF_ERROR(check_input_exists(job.source_of(input), client));
-  RS_RETURN_IF_ERROR(prepare_table(&job, "", client->backend(), client, [] { return false; }).status());
+  RS_RETURN_IF_ERROR(prepare_table(&job, {}, client->backend(), client, [] { return false; }).status());
   if (job.sink.is_table() && job.sink.is_local_file()) {  // `submit` fetches such an output when the job has finished.
     if (job.sink.is_container()) plan_parquet_as_json(&job);
     job.sink.scheme = "stdout";
@@ -50,11 +49,11 @@ StatusOr<JobSpec> planned_job(const RunOptions& run, ApiClient* client) {
 }
 
 // The node recognizes external tables itself, and takes a source without a stage for a request to do no more than that.
-std::string text_to_check(JobSpec job, const JobSpec& typed) {
+JobSpec job_to_check(JobSpec job, const JobSpec& typed) {
   for (size_t input = 0; input < job.inputs(); ++input)
     if (job.source_of(input).is_external()) job.source_of(input).options = typed.source_of(input).options;
-  if (job.stages.empty()) job.stages = parse_job("identity").value().stages;
-  return one_line(job);
+  if (job.stages.empty()) job.stages = {{.kind = StageSpec::Kind::kVerb, .argv = {"identity"}}};
+  return job;
 }
 
 Status at_node(const Status& error, const std::string& node) {
@@ -79,8 +78,8 @@ Status check_on_cluster(const std::string& cluster, const std::string& node, con
     RS_ASSIGN_OR_RETURN(known, sink_content(job));
     content = encode_sink_content(std::move(known));
   }
-  const std::string text = text_to_check(job, run.job);
-  RS_RETURN_IF_ERROR(at_node(check_connections(text, &first, content).status(), first.node()));
+  const JobSpec asked = job_to_check(job, run.job);
+  RS_RETURN_IF_ERROR(at_node(check_connections(asked, &first, content).status(), first.node()));
   if (!node.empty()) return Ok();
   RS_ASSIGN_OR_RETURN(folder, find_cluster(cluster, console.environment, console.working_directory));
   RS_ASSIGN_OR_RETURN(names, backend.node_names(folder));
@@ -91,7 +90,7 @@ Status check_on_cluster(const std::string& cluster, const std::string& node, con
     named.node = name;
     ApiClient other(named, console, backend);
     if (other.choose(ApiClient::Whose::kAny).ok() && other.send({.target = "/healthz"}).ok())
-      RS_RETURN_IF_ERROR(at_node(check_connections(text, &other, content).status(), name));
+      RS_RETURN_IF_ERROR(at_node(check_connections(asked, &other, content).status(), name));
     else
       console.err(warning_line(name + " cannot be reached, so its connections were not checked", false));
   }

@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "cli/client/failover.h"
 #include "cli/client/files/download.h"
+#include "cli/client/jobs/job_definition.h"
 #include "cli/client/jobs/job_render.h"
 #include "cli/client/jobs/jobs.h"
 #include "cli/notes.h"
@@ -126,7 +127,7 @@ class JobFollower {
     TimeWarnings::Facts facts{number_in(job_, "late_rows"), number_in(job_, "ahead_rows")};
     if (const auto holder = job_.find("held_by"); holder != job_.end() && text_in(*holder, "state") == "disconnected")
       facts.disconnected = text_in(*holder, "partition");
-    if (facts.late_rows > 0) facts.inferred_time = inferred_event_time(text_in(job_, "text"));
+    if (facts.late_rows > 0) facts.inferred_time = facts_in(job_).inferred_time;
     for (const std::string& warning : time_warnings_.update(facts, now_ms * kMillisecond)) {
       progress_.clear();
       if (what_.display != nullptr) what_.display->clear();

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "cli/client/failover.h"
 #include "cli/client/jobs/follow_job.h"
+#include "cli/client/jobs/job_definition.h"
 #include "cli/client/jobs/job_render.h"
 #include "cli/client/jobs/job_request.h"
 #include "cli/client/jobs/jobs.h"
@@ -66,7 +67,7 @@ class LifecycleCommand {
     Failover failover(client_);
     for (;;) {
       StatusOr<Json> job = ask_job(command_.words[0], client_);
-      writes_postgres_ = job.ok() && writes_postgres(parse_job(text_in(*job, "text")).value_or(JobSpec()));
+      writes_postgres_ = job.ok() && std::ranges::count(facts_in(*job).sinks, "postgres") > 0;
       if (job.ok()) return job;
       RS_RETURN_IF_ERROR(failover.recover(job.status()));
     }
@@ -110,15 +111,14 @@ class LifecycleCommand {
   Status resume() {
     RS_ASSIGN_OR_RETURN(body, option_fields(command_));
     RS_ASSIGN_OR_RETURN(before, find_changeable_job());
-    const std::string line = text_in(before, "text");
-    const JobSpec spec = parse_job(line).value_or(JobSpec{});  // Listings truncate a very long job.
+    const JobSpec spec = definition_of_job(before, client_);
     RS_ASSIGN_OR_RETURN(
         shipped, ship_for_resume(spec, ship_options(command_, console_), console_, backend_, client_, cancelled_));
     RS_CHECK(shipped.uploads.empty(), "a resumed job keeps its input");
     print_notes(shipped.notes, command_, console_);
     RS_RETURN_IF_ERROR(add_shipped_fields(shipped, &body));
     RS_ASSIGN_OR_RETURN(job, change("POST", text_in(before, "job"), "/resume", dumped(body)));
-    if (body.contains("quarantine") || !command_.shipped_files.empty()) record_for_replays(job, line);
+    if (body.contains("quarantine") || !command_.shipped_files.empty()) record_for_replays(job, spec.text);
     report(job, text_in(job, "outcome") == "attached"
                     ? job_label(job) + " is already running\n"
                     : "resumed " + job_label(job) + " where it stopped; output: " + output_text(job) + "\n");
@@ -139,8 +139,7 @@ class LifecycleCommand {
     return Ok();
   }
 
-  static bool adds_packed_output(const JobSpec& job, const Json& before) {
-    const JobSpec old = parse_job(text_in(before, "text")).value_or(JobSpec());
+  static bool adds_packed_output(const JobSpec& job, const JobSpec& old) {
     return job.any_sink([&old](const SinkSpec& sink) {
       const auto is_same = [&sink](const SinkSpec& known) { return known.path == sink.path; };
       return output_packing(sink) != Packing::kNone && !old.any_sink(is_same);
@@ -148,21 +147,19 @@ class LifecycleCommand {
   }
 
   // The input stays where it is, but a table is recognized again: the new stages refer to its columns.
-  StatusOr<ShippedJob> ship_update(JobDefinition* definition, const Json& before) {
+  StatusOr<ShippedJob> ship_update(JobDefinition* definition, const JobSpec& before) {
     SubmittedTable table;
     if (has_table(definition->job)) {
-      RS_ASSIGN_OR_RETURN(recognized,
-                          prepare_table(&definition->job, text_in(before, "text"), backend_, client_, cancelled_));
+      RS_ASSIGN_OR_RETURN(recognized, prepare_table(&definition->job, before, backend_, client_, cancelled_));
       table = std::move(recognized);
-      if (!table.typed.empty()) definition->typed = without_schema_pins(table.typed);
+      if (table.typed) definition->typed = *table.typed;
     }
     if (definition->job.sink.is_local_file()) {  // As in `submit`, the cluster sees no sink.
       RS_CHECK(definition->job.sink.is_table(), "only a table is copied to this machine");
       definition->job.sink.scheme = "stdout";
       definition->job.sink.path.clear();
     }
-    if (!command_.plan)
-      RS_RETURN_IF_ERROR(write_new_headers(definition->job, parse_job(text_in(before, "text")).value_or(JobSpec())));
+    if (!command_.plan) RS_RETURN_IF_ERROR(write_new_headers(definition->job, before));
     ShipOptions options = ship_options(command_, console_);
     options.inputs = false;
     return ship_job(definition->line, definition->job, &table, options, console_, backend_, client_, cancelled_);
@@ -208,15 +205,14 @@ class LifecycleCommand {
       return Ok();
     }
     if (definition.query) RS_RETURN_IF_ERROR(take_compiled_job(compiled, command_, console_, client_, &definition));
-    RS_ASSIGN_OR_RETURN(shipped, ship_update(&definition, before));
+    const JobSpec old = definition_of_job(before, client_);
+    RS_ASSIGN_OR_RETURN(shipped, ship_update(&definition, old));
     RS_CHECK(shipped.uploads.empty(), "an updated job keeps its input");
     print_notes(definition.notes, command_, console_);
     print_notes(shipped.notes, command_, console_);
-    body["text"] = shipped.text;
-    if (shipped.text != definition.typed) body["typed"] = definition.typed;
-    add_query_field(definition.job, &body);
+    add_job_fields(shipped.job, definition.typed, client_, &body);
     RS_RETURN_IF_ERROR(add_shipped_fields(shipped, &body));
-    if (adds_packed_output(definition.job, before)) body["compresses"] = true;
+    if (adds_packed_output(definition.job, old)) body["compresses"] = true;
     const bool needs_new_node = require_time_release(definition.job, &body) || body.contains("compresses") ||
                                 body.contains("history") || command_.accept_loss || command_.plan;
     const bool serves_views = definition.query && definition.query->serves_views && !command_.plan;
@@ -232,7 +228,7 @@ class LifecycleCommand {
     if (command_.plan) return show_update(*answer);
     record_for_replays(*answer, definition.line, definition.encoded);
     if (definition.query && has(before, "name"))  // If this fails, the next submission compiles the query again.
-      keep_named_query(text_in(before, "name"), {definition.query->identity(), compiled.line(), definition.typed},
+      keep_named_query(text_in(before, "name"), {definition.query->identity(), compiled.line(), definition.typed.text},
                        client_)
           .IgnoreError();
     return await_update(*answer, old_views);

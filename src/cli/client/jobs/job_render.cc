@@ -7,13 +7,13 @@
 
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
+#include "cli/client/jobs/job_definition.h"
 #include "cli/format.h"
 #include "cli/table.h"
 #include "control/job_record.h"
 #include "engine/time/time_warnings.h"
 #include "operators/over/over.h"
 #include "plan/job.h"
-#include "plan/programs/command_files.h"
 #include "plan/syntax/words.h"
 
 namespace rs {
@@ -45,17 +45,7 @@ std::string detail_of(const Json& job, std::string_view name) {
 std::string resume_command(const Json& job) {
   std::string command = "rainstorm resume " + text_in(job, has(job, "name") ? "name" : "job");
   if (detail_of(job, "program").empty()) return command;
-  const JobSpec spec = parse_job(text_in(job, "text")).value_or(JobSpec{});
-  std::set<std::string> scripts;
-  for (const StageSpec& stage : spec.stages) {
-    if (stage.kind != StageSpec::Kind::kProgram) continue;
-    if (stage.argv[0].starts_with("./") && stage.argv[0].find('/', 2) == std::string::npos)
-      scripts.insert(stage.argv[0].substr(2));
-    for (const CommandFile& file : files_of_command(stage.argv))
-      if (file.role == CommandFile::Role::kScript)
-        scripts.insert(file.word.substr(file.word.starts_with("./") ? 2 : 0));
-  }
-  for (const std::string& script : scripts) command += " --file " + quote_word(script);
+  for (const std::string& script : facts_in(job).scripts) command += " --file " + quote_word(script);
   return command;
 }
 
@@ -123,12 +113,6 @@ void add_event_time(const Json& job, Table* rows) {
 }
 
 // The lag of a PostgreSQL source takes up room on its server.
-std::string lag_note(const JobSpec& job) {
-  for (size_t input = 0; input < job.inputs(); ++input)
-    if (job.source_of(input).scheme == "postgres" && job.source_of(input).unbounded())
-      return ", including the WAL that its replication slot holds";
-  return "";
-}
 }  // namespace
 
 std::string wal_text(const Json& job) {
@@ -151,7 +135,7 @@ std::vector<std::string> event_time_lines(const Json& job) {
 
 std::string omission_warnings(const Json& job) {
   const std::string advice =
-      with_inferred_time(inferred_event_time(text_in(job, "text")), "list them with " + late_rows_command(job));
+      with_inferred_time(facts_in(job).inferred_time, "list them with " + late_rows_command(job));
   return missing_numbers_warning(number_in(job, "missing_numbers")) +
          late_rows_warning(number_in(job, "late_rows"), advice) + ahead_rows_warning(number_in(job, "ahead_rows"));
 }
@@ -276,15 +260,15 @@ std::string job_text(const Json& job) {
   if (flag_in(job, "changing") && ended.empty()) rows.push_back({"pending", "an update or a rescale"});
   rows.insert(rows.end(), {{"delivery", text_in(job, "delivery")}, {"output", output_text(job)}});
   if (!text_in(job, "submitted_by").empty()) rows.push_back({"submitter", text_in(job, "submitted_by")});
-  const JobSpec typed = parse_job(text_in(job, "text")).value_or(JobSpec());
-  for (const Branch& branch : typed.branches)
-    if (branch.kind == Branch::Kind::kSink) rows.push_back({"output", branch.sink.scheme + ":" + branch.sink.path});
+  const DefinitionFacts facts = facts_in(job);
+  for (const std::string& output : facts.branch_outputs) rows.push_back({"output", output});
   rows.push_back({"submitted", text_in(job, "submitted")});
   if (!ended.empty()) rows.push_back({"ended", ended});
   rows.insert(rows.end(), {{"time", time_of(job)}, {"in", in}, {"out", count_in(job, "tuples_out") + " tuples"}});
   if (ended.empty()) rows.push_back({"rate", rate_of(job) + " tuples/s"});
   if (job.contains("lag_bytes"))
-    rows.push_back({"lag", bytes_text(static_cast<double>(number_in(job, "lag_bytes"))) + lag_note(typed)});
+    rows.push_back({"lag", bytes_text(static_cast<double>(number_in(job, "lag_bytes"))) +
+                               (facts.follows_postgres ? ", including the WAL that its replication slot holds" : "")});
   if (has(job, "wal_bytes")) rows.push_back({"WAL", wal_text(job)});
   if (job.contains("expiring_bytes")) rows.push_back({"warning", expiring_text(job)});
   add_event_time(job, &rows);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "api/job_name.h"
@@ -55,7 +54,7 @@ Status read_file(const std::string& path, const Console& console, io::Directory*
   }
   definition->job = std::move(file.job);
   definition->name = file.name;
-  definition->typed = one_line(definition->job);
+  definition->typed = as_typed_job(definition->job);
   return Ok();
 }
 
@@ -151,7 +150,7 @@ Status complete_definition(const ClientCommand& command, io::Directory* files, A
   if (command.classic) add_classic_keys(&job);
   // A node must not need this machine's scripts or PATH to read the job as this machine does.
   const bool resolved = !job.notes.empty() || std::ranges::any_of(job.stages, &StageSpec::framed);
-  definition->line = resolved ? one_line(job) : definition->typed;
+  definition->line = resolved ? one_line(job) : definition->typed.text;
   if (const auto stored = definition_of(job, job)) definition->encoded = encode_definition(*stored);
   RS_RETURN_IF_ERROR(pin_schema_files(files, &job));
   if (!job.sink.is_local_file() || job.sink.is_table()) return Ok();
@@ -174,12 +173,11 @@ StatusOr<JobDefinition> read_job_definition(const std::string& argument, const C
     RS_RETURN_IF_ERROR(read_file(argument, console, files, command, &definition));
   } else {
     RS_ASSIGN_OR_RETURN(job, parse_job(argument));
-    definition.job = std::move(job);
-    definition.typed = argument;
+    definition.typed = definition.job = std::move(job);
   }
   resolve_local_programs(&definition.job, console, files);
   if (sql::has_query_stage(definition.job))
-    definition.query = Query{.text = definition.typed, .job = definition.job};
+    definition.query = Query{.text = definition.typed.text, .job = definition.job};
   else
     RS_RETURN_IF_ERROR(complete_definition(*command, files, client, &definition));
   return definition;
@@ -191,7 +189,8 @@ Status take_compiled_job(const sql::CompiledQuery& compiled, const ClientCommand
   RS_CHECK(definition->query.has_value(), "the job was compiled from a query");
   RS_ASSIGN_OR_RETURN(job, compiled_job(compiled, *definition->query, console, files));
   definition->job = std::move(job);
-  definition->typed = compiled.line();
+  definition->typed = as_typed_job(*compiled.job);
+  definition->typed.text = compiled.line();
   return complete_definition(command, files, client, definition);
 }
 
@@ -226,24 +225,6 @@ StatusOr<Json> option_fields(const ClientCommand& command) {
 bool require_time_release(const JobSpec& job, Json* body) {
   if (needs_time_release(job) && !body->contains("memory_bytes")) (*body)["memory_bytes"] = 0;
   return body->contains("memory_bytes");
-}
-
-void add_query_field(const JobSpec& job, Json* body) {
-  constexpr size_t kMostTextBytes = size_t{768} << 10;  // A request has at most 1 MiB, and also lists files.
-  if (!job.query) return;
-  QueryFacts facts = query_facts_of(job);
-  std::string query = absl::Base64Escape(encode_query(facts));
-  // The text stands in for the operands, and the types are needed more than the places.
-  const size_t text_bytes = dumped(*body).size();
-  if (text_bytes + query.size() > kMostTextBytes) {
-    facts.operands.clear();
-    query = absl::Base64Escape(encode_query(facts));
-  }
-  if (text_bytes + query.size() > kMostTextBytes) {
-    std::ranges::fill(facts.origins, nullptr);
-    query = absl::Base64Escape(encode_query(facts));
-  }
-  (*body)["query"] = std::move(query);
 }
 
 ShipOptions ship_options(const ClientCommand& command, const Console& console) {

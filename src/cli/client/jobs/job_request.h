@@ -12,8 +12,8 @@
 namespace rs {
 struct JobDefinition {
   JobSpec job;
-  std::string typed;    // The job as the user wrote it, on one line. Listings show this.
-  std::string line;     // The same job with its operators marked, because nodes cannot recognize them.
+  JobSpec typed;        // The job as the user wrote it. Listings show its text, which is one line.
+  std::string line;     // The text of `job`, in which its operators are marked.
   std::string encoded;  // The definition that `line` prints, for the ledger of a quarantine.
   std::string name;     // From a job file; may be empty.
   std::vector<std::string> notes;
@@ -34,10 +34,6 @@ StatusOr<Json> option_fields(const ClientCommand& command);
 // An older node would run `expire` as a program, and write to a directory named {day}. If the job needs this release,
 // the request therefore gets a field that such a node refuses. Returns true if it has that field.
 bool require_time_release(const JobSpec& job, Json* body);
-
-// Adds the field `query` if the job was compiled from SQL. A request that a node of an earlier release refuses is
-// repeated without it.
-void add_query_field(const JobSpec& job, Json* body);
 
 ShipOptions ship_options(const ClientCommand& command, const Console& console);
 

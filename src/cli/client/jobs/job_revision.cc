@@ -48,8 +48,9 @@ std::optional<SubmittedJob> plan_of_job(const Json& job, ApiClient client) {
   std::optional<SubmittedJob> found;
   for (const storage::FileChange& file : plans->files) {
     StatusOr<SubmittedJob> plan = decode_job(read_stored_file(file.name, call).value_or(""));
-    if (plan.ok() && (!found || recorded_part(plan->text) == recorded_part(text_in(job, "text"))))
-      found = *std::move(plan);
+    if (!plan.ok()) continue;
+    if (recorded_part(plan->text) == recorded_part(text_in(job, "text"))) return *std::move(plan);
+    if (!found) found = *std::move(plan);
   }
   return found;
 }

@@ -6,6 +6,7 @@
 #include "api/target.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "cli/client/jobs/job_definition.h"
 #include "cli/client/jobs/job_render.h"
 #include "cli/client/jobs/job_request.h"
 #include "cli/client/jobs/why.h"
@@ -270,10 +271,7 @@ Status judge_end(const Json& job) {
   failure.details.emplace_back("next", "rainstorm logs " + id);
   if (!resume.empty()) failure.details.emplace_back("next", resume);
   // An update cannot change the stages of a job with weights (R3).
-  const JobSpec spec = parse_job(text_in(job, "text")).value_or(JobSpec{});
-  const bool has_weights =
-      reads_changes(spec) || spec.any_sink(&SinkSpec::takes_changes) || spec.any_sink(&SinkSpec::is_view);
-  if (!resume.empty() && failed_on_a_row(job) && !has_weights)
+  if (!resume.empty() && failed_on_a_row(job) && !facts_in(job).has_changing_rows)
     failure.details.emplace_back(
         "next", "rainstorm update " + id + " 'CORRECTED JOB' passes such rows through the corrected stages");
   if (!resume.empty() && std::ranges::any_of(failure.details, [](const auto& each) { return each.first == "program"; }))

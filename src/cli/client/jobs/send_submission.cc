@@ -7,12 +7,10 @@
 #include "cli/client/failover.h"
 #include "cli/client/jobs/job_request.h"
 #include "cli/client/jobs/jobs.h"
-#include "plan/bind/external_plan.h"
 
 namespace rs {
 namespace {
-io::HttpCall submission_call(const Json& body) {
-  const bool is_external = has_external_end(parse_job(text_in(body, "text")).value_or(JobSpec()));
+io::HttpCall submission_call(const Json& body, bool is_external) {
   return {.method = "POST",
           .target = "/api/v1/jobs",
           .body = dumped(body),
@@ -39,11 +37,11 @@ SentSubmission read_answer(const StatusOr<std::string>& answer) {
 }
 
 // The request has no option that the node lacks, but it may list files that were found without being asked for.
-SentSubmission send_to_older_node(Json body, ApiClient* client) {
+SentSubmission send_to_older_node(Json body, bool is_external, ApiClient* client) {
   RS_CHECK(!body.contains("name") && !body.contains("env"), "an option that the user gave is never dropped");
   body.erase("request_id");
   const bool drops_files = body.erase("files") > 0;
-  const StatusOr<std::string> answer = client->send(submission_call(body));
+  const StatusOr<std::string> answer = client->send(submission_call(body, is_external));
   if (is_node_lost(answer.status())) return unknown_outcome(answer.status(), body);
   SentSubmission sent = read_answer(answer);
   sent.lacks_files = drops_files;
@@ -51,7 +49,7 @@ SentSubmission send_to_older_node(Json body, ApiClient* client) {
 }
 }  // namespace
 
-SentSubmission send_submission(Json body, bool needs_new_node, ApiClient* client) {
+SentSubmission send_submission(Json body, bool needs_new_node, bool is_external, ApiClient* client) {
   RS_CHECK(body.contains("text") && !body.contains("request_id"), "each submission gets an id of its own");
   const auto& random = client->backend().random;
   body["request_id"] = absl::StrCat(absl::Hex(random(), absl::kZeroPad16), absl::Hex(random(), absl::kZeroPad16));
@@ -61,15 +59,15 @@ SentSubmission send_submission(Json body, bool needs_new_node, ApiClient* client
   for (Status up = failover.send(&probe).status(); !up.ok(); up = failover.send(&probe).status())
     if (const Status lost = failover.recover(up); !lost.ok()) return {lost, false};
 
-  io::HttpCall call = submission_call(body);
+  io::HttpCall call = submission_call(body, is_external);
   StatusOr<std::string> answer = failover.send(&call);
   if (error_id(answer.status()) == ErrorId::kApiRequest && body.erase("query") > 0) {
-    call = submission_call(body);
+    call = submission_call(body, is_external);
     answer = failover.send(&call);
   }
   if (error_id(answer.status()) == ErrorId::kApiRequest) {
     if (needs_new_node) return {older_node_error(answer.status(), client->node()), false};
-    return send_to_older_node(std::move(body), client);
+    return send_to_older_node(std::move(body), is_external, client);
   }
   if (!is_node_lost(answer.status())) return read_answer(answer);
 
@@ -78,7 +76,7 @@ SentSubmission send_submission(Json body, bool needs_new_node, ApiClient* client
   const Status lost = answer.status();
   while (is_node_lost(answer.status()) || error_id(answer.status()) == ErrorId::kApiRequest) {
     if (!failover.recover(lost).ok()) return unknown_outcome(lost, body);
-    call = submission_call(body);
+    call = submission_call(body, is_external);
     answer = failover.send(&call);
   }
   if (answer.ok()) return {read_answer(answer).job};

@@ -12,7 +12,7 @@ struct SentSubmission {
 
 // Adds a random request id to `body`. If the node is lost, the same request goes to another node. A node of an older
 // version refuses the id. Unless `needs_new_node` is set, it gets the request without the id, and only once.
-SentSubmission send_submission(Json body, bool needs_new_node, ApiClient* client);
+SentSubmission send_submission(Json body, bool needs_new_node, bool is_external, ApiClient* client);
 
 bool is_new_job(const Json& answer);  // The submission started the job instead of finding it by its name.
 }  // namespace rs

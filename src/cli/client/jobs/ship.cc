@@ -79,8 +79,9 @@ class Shipping {
     for (StageSpec& stage : there.stages)
       if (stage.table) RS_RETURN_IF_ERROR(send_lookup_table(&stage));
     const bool same = std::ranges::equal(job.stages, there.stages, {}, &StageSpec::argv, &StageSpec::argv);
-    const bool is_clear = same && !has_table(job) && std::ranges::none_of(job.stages, is_revised_verb);
-    shipped_.text = is_clear ? line : one_line(there);
+    const bool is_as_typed =
+        same && line == job.text && !job.query && !has_table(job) && std::ranges::none_of(job.stages, is_revised_verb);
+    shipped_.job = is_as_typed ? job : as_printed(there);
     if (!options_.inputs || (!has_local_input(job) && !has_table(job))) return Ok();
     for (size_t input = 0; input < job.inputs(); ++input)
       if (job.source_of(input).unbounded() && !job.source_of(input).on_cluster()) return cannot_follow_local_file();
@@ -96,7 +97,7 @@ class Shipping {
       there.source_of(input).scheme = "hydfs";
       there.source_of(input).paths = {{name}};
     }
-    shipped_.text = one_line(there);
+    shipped_.job = as_printed(there);
     return Ok();
   }
 

@@ -21,7 +21,7 @@ struct ShipOptions {
 };
 
 struct ShippedJob {
-  std::string text;  // The job as the cluster runs it.
+  JobSpec job;  // As the cluster runs it.
   std::vector<JobProgram> programs;
   std::vector<UploadedFile> files;
   std::string requirements;

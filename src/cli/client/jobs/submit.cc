@@ -10,6 +10,7 @@
 #include "cli/client/fields.h"
 #include "cli/client/files/download.h"
 #include "cli/client/jobs/follow_job.h"
+#include "cli/client/jobs/job_definition.h"
 #include "cli/client/jobs/job_render.h"
 #include "cli/client/jobs/job_request.h"
 #include "cli/client/jobs/jobs.h"
@@ -86,7 +87,7 @@ class Submission {
     RS_ASSIGN_OR_RETURN(continues, continues_named_job());
     // The query is kept first, so that no crash can leave a job without it.
     if (query_ && !command_.name.empty())
-      RS_RETURN_IF_ERROR(keep_named_query(command_.name, {query_->identity(), compiled_.line(), typed_}, client_));
+      RS_RETURN_IF_ERROR(keep_named_query(command_.name, {query_->identity(), compiled_.line(), typed_.text}, client_));
     ShipOptions options = ship_options(command_, console_);
     options.inputs = !continues;
     options.continues_outputs = command_.snapshot != nullptr;
@@ -170,16 +171,17 @@ class Submission {
     display_ =
         ResultDisplay::for_job(&job_, console_, backend_, query_ && query_->is_script(), !exists_without_weights());
     if (display_ && !display_->final_stages().empty()) line_ = one_line(job_);
-    if (job_.sink.settings != settings) typed_ = line_ = one_line(job_);
+    if (job_.sink.settings == settings) return;
+    typed_ = as_typed_job(job_);
+    line_ = typed_.text;
   }
 
   // An error is reported when the job is submitted.
   bool exists_without_weights() {
     if (command_.name.empty() || command_.fresh || !job_.unbounded() || !job_.sink.is_stdout()) return false;
     if (client_->node().empty() && !client_->choose(ApiClient::Whose::kAny).ok()) return false;
-    const std::string text = text_in(ask_job(command_.name, client_).value_or(Json::object()), "text");
-    return !text.empty() && text.size() < kMostRecordText &&
-           !parse_job(text).value_or(JobSpec()).sink.settings.contains("changes");
+    const StatusOr<Json> named = ask_job(command_.name, client_);
+    return named.ok() && !definition_of_job(*named, client_).sink.settings.contains("changes");
   }
 
   // It chooses the node, because the sources may lie in the cluster.
@@ -280,10 +282,10 @@ class Submission {
     const bool may_continue = !command_.name.empty() && !command_.fresh &&
                               (is_live(job_.source) || std::ranges::any_of(job_.joined, is_live));
     const Json earlier = may_continue ? ask_job(command_.name, client_).value_or(Json::object()) : Json::object();
-    auto table = prepare_table(&job_, text_in(earlier, "text"), backend_, client_, cancelled_);
+    auto table = prepare_table(&job_, definition_of_job(earlier, client_), backend_, client_, cancelled_);
     if (!table.ok()) return table.status();
     table_ = *std::move(table);
-    if (!table_.typed.empty()) typed_ = without_schema_pins(table_.typed);
+    if (table_.typed) typed_ = *table_.typed;
     if (job_.sink.is_local_file() && job_.unbounded())
       return make_error(ErrorId::kBadSink, "a local file is written when the job ends, but this source never ends",
                         {{"next", "use > " + format + "stream:NAME, or > " + format + "- and redirect it"}});
@@ -343,9 +345,10 @@ class Submission {
       return std::tie(job.source.scheme, job.source.paths, job.sink.scheme, job.sink.path);
     };
     for (const Json& job : list_in(listed, "jobs")) {
-      const StatusOr<JobSpec> other = parse_job(text_in(job, "text"));
-      if (!has_ended(job) && other.ok() && !job_.sink.is_stdout() && !job_.sink.is_view() &&
-          ends_of(*other) == ends_of(job_))
+      if (has_ended(job) || job_.sink.is_stdout() || job_.sink.is_view() ||
+          text_in(job, "output") != output_name(job_.sink))
+        continue;
+      if (const JobSpec other = definition_of_job(job, client_); ends_of(other) == ends_of(job_))
         return snapshot_refused(text_in(job, "job") + " runs with the same source and the same output",
                                 "stop it first, or give this job a new output");
     }
@@ -368,10 +371,8 @@ class Submission {
   }
 
   StatusOr<Json> submit(const ShippedJob& shipped) {
-    RS_CHECK(!shipped.text.empty() && body_.is_object(), "the job and its options were read");
-    body_["text"] = shipped.text;
-    if (shipped.text != typed_) body_["typed"] = typed_;
-    add_query_field(job_, &body_);
+    RS_CHECK(!shipped.job.text.empty() && body_.is_object(), "the job and its options were read");
+    add_job_fields(shipped.job, typed_, client_, &body_);
     if (const Status added = add_shipped_fields(shipped, &body_); !added.ok()) {
       remove_uploads(shipped, client_);
       return added;
@@ -382,7 +383,7 @@ class Submission {
                                 !command_.env.empty() || body_.contains("compresses") ||
                                 !command_.requirements.empty() || std::ranges::any_of(job_.stages, &StageSpec::framed);
     client_->set_cancelled(nullptr);  // An interrupt would leave the outcome unknown.
-    SentSubmission sent = send_submission(body_, needs_new_node, client_);
+    SentSubmission sent = send_submission(body_, needs_new_node, has_external_end(job_), client_);
     if (!sent.may_use_uploads) remove_uploads(shipped, client_);
     client_->set_cancelled(cancelled_);
     if (sent.job.ok() && sent.lacks_files) {  // The job will probably fail, so even -q reports this.
@@ -492,8 +493,8 @@ class Submission {
   const ClientBackend& backend_;
   ApiClient* const client_;
   std::function<bool()> cancelled_;
-  JobSpec job_;
-  std::string typed_, line_;  // See JobDefinition.
+  JobSpec job_, typed_;  // See JobDefinition.
+  std::string line_;
   std::optional<Query> query_;
   std::string encoded_;          // See JobDefinition.
   sql::CompiledQuery compiled_;  // Of query_.

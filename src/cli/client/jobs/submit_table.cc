@@ -18,6 +18,7 @@
 #include "plan/bind/external_plan.h"
 #include "plan/bind/flat_records.h"
 #include "plan/bind/inputs.h"
+#include "plan/bind/schema_files.h"
 #include "plan/released/sampling.h"
 #include "plan/sample/avro_tables.h"
 #include "plan/sample/ends.h"
@@ -78,7 +79,7 @@ StatusOr<SourceTable> recognize_live(const JobSpec& job, std::vector<StageSpec> 
       question.source.options["sampled"] = "asked:any";  // The text of a job has no such flag.
     const bool names_revision = declares_types(job.source) || job.source.samples_types;
     const StatusOr<JobSpec> found = check_connections(
-        one_line(question), client,
+        question, client,
         names_revision ? sample_request(sampling_revision(job.revision.number), revision_of_new_jobs(client))
                        : kOnlySample);
     if (found.ok()) return table_sampled_by_node(found->source);
@@ -161,7 +162,8 @@ void plan_parquet_as_json(JobSpec* job) {
     const VerbDescriptor* verb = stage->kind == StageSpec::Kind::kVerb ? find_verb(stage->argv[0]) : nullptr;
     if (stage->input != 0 || stage->branch != 0) continue;
     if (follows_words && counts_lines(*stage))
-      stage = job->stages.insert(stage, parse_job("by line").value().stages[0]) + 1;
+      stage =
+          job->stages.insert(stage, {.kind = StageSpec::Kind::kVerb, .argv = {"by", "line"}, .text = "by line"}) + 1;
     if (verb == nullptr || verb->traits.keys != KeyEffect::kKeeps) follows_words = stage->type() == VerbType::kSplit;
   }
 }
@@ -187,10 +189,9 @@ Status cannot_follow_local_file() {
                       "submit 'stream:NAME | ...'"}});
 }
 
-StatusOr<SubmittedTable> prepare_table(JobSpec* job, const std::string& earlier_text, const ClientBackend& backend,
+StatusOr<SubmittedTable> prepare_table(JobSpec* job, const JobSpec& earlier, const ClientBackend& backend,
                                        ApiClient* client, const std::function<bool()>& cancelled) {
   SubmittedTable found;
-  const JobSpec earlier = parse_job(earlier_text).value_or(JobSpec{});
   JobSpec typed = *job;
   bool has_live_csv = false;
   for (size_t input = 0; input < job->inputs(); ++input) {
@@ -212,7 +213,7 @@ StatusOr<SubmittedTable> prepare_table(JobSpec* job, const std::string& earlier_
     typed.source_of(input) = job->source_of(input);
     has_live_csv = true;
   }
-  if (has_live_csv) found.typed = one_line(typed);
+  if (has_live_csv) found.typed = as_typed_job(without_schema_pins(std::move(typed)));
   RS_ASSIGN_OR_RETURN(header, sink_header(*job));
   found.header = std::move(header);
   return found;

@@ -16,12 +16,12 @@ struct SubmittedTable {
   std::string header;                // Of a csv: sink. The submitter writes it.
   // If a source is a live CSV table, the job with the options that were recognized. The cluster keeps it in place of
   // the typed text, which is how a later update finds them.
-  std::string typed;
+  std::optional<JobSpec> typed;
 };
 
-// Sets the table of each source, and the options that tell it to a node. `earlier_text` is that of the job which this
-// one continues, or empty. `client` has chosen its node.
-StatusOr<SubmittedTable> prepare_table(JobSpec* job, const std::string& earlier_text, const ClientBackend& backend,
+// Sets the table of each source, and the options that tell it to a node. `earlier` is the job that this
+// one continues, or an empty one. `client` has chosen its node.
+StatusOr<SubmittedTable> prepare_table(JobSpec* job, const JobSpec& earlier, const ClientBackend& backend,
                                        ApiClient* client, const std::function<bool()>& cancelled);
 bool has_table(const JobSpec& job);  // As one of its sources, or as its sink.
 bool has_local_input(const JobSpec& job);

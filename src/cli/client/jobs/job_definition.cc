@@ -1,0 +1,54 @@
+#include "cli/client/jobs/job_definition.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "api/routes.h"
+#include "base/released/revision.h"
+#include "cli/client/jobs/job_revision.h"
+#include "cli/released/query_field.h"
+#include "control/released/recorded_text.h"
+#include "node/jobs/updated_plan.h"
+#include "plan/stored/definition.h"
+
+namespace rs {
+void add_job_fields(const JobSpec& job, const JobSpec& typed, ApiClient* client, Json* body) {
+  (*body)["text"] = job.text;
+  if (typed.text != job.text) (*body)["typed"] = typed.text;
+  Json definitions = {{"definition", absl::Base64Escape(encode_definition(job))}};
+  if (typed.text != job.text) definitions["typed_definition"] = absl::Base64Escape(encode_definition(typed));
+  // A quarter of the request is left for its files and variables.
+  const bool fits = dumped(*body).size() + dumped(definitions).size() <= kJobRequestBytes / 4 * 3;
+  if (fits && revision_of_new_jobs(client) > kRevision050)
+    body->update(definitions);
+  else
+    add_query_field(job, body);
+}
+
+DefinitionFacts facts_in(const Json& job) {
+  if (!has(job, "facts")) return facts_of_recorded_text(text_in(job, "text"));
+  const Json& facts = job["facts"];
+  const auto texts = [&facts](const char* name) {
+    std::vector<std::string> all;
+    for (const Json& each : list_in(facts, name))
+      if (each.is_string()) all.push_back(each.get<std::string>());
+    return all;
+  };
+  return {.sources = texts("sources"),
+          .sinks = texts("sinks"),
+          .has_changing_rows = flag_in(facts, "has_changing_rows"),
+          .follows_postgres = flag_in(facts, "follows_postgres"),
+          .branch_outputs = texts("branch_outputs"),
+          .scripts = texts("scripts"),
+          .inferred_time = text_in(facts, "inferred_time")};
+}
+
+JobSpec definition_of_job(const Json& job, ApiClient* client) {
+  const std::optional<SubmittedJob> plan = has(job, "job") ? plan_of_job(job, *client) : std::nullopt;
+  StatusOr<JobSpec> stored = plan ? stored_job(*plan) : absl::NotFoundError("the job has no plan");
+  if (!stored.ok()) return job_of_recorded_text(text_in(job, "text"));
+  stored->text = plan->text;
+  return *std::move(stored);
+}
+}  // namespace rs
