@@ -1,5 +1,5 @@
-// One value of a line of JSON. Boost.JSON's parser calls back as it reads: nothing is built, and a number stays as it
-// was written.
+// One value of a line of JSON. JsonScanner finds it without building a document, so a number stays as it was written.
+// Unlike the scanner, a field refuses NaN, the infinities and lone surrogates.
 #pragma once
 #include <memory>
 #include <optional>
@@ -43,7 +43,7 @@ class JsonField {
  private:
   class Parser;
   std::unique_ptr<Parser> parser_;
-  std::unique_ptr<JsonScanner> scanner_;  // Made for the first line that the parser refuses.
+  std::unique_ptr<JsonScanner> scanner_;  // Lists the elements of a line that is an array.
   const Use use_;
   std::string fault_;
 };
