@@ -30,7 +30,18 @@ SHARED_FILES = re.compile(LIBRARY + r"|^src/io/real/|^src/base/log|(?:^|[/_])(?:
 ENDINGS = re.compile(r"(?<![\w.>:])(?:std::|::)?(?:_?exit|_Exit|quick_exit|abort|terminate)\s*\((?!\s*\)\s*(?:=|const|override|\{))")
 PARSE_JOB = re.compile(r"(?<!StatusOr<JobSpec> )\bparse_job\(")
 # The places where the text of a job arrives, with their numbers of calls.
-TYPED_JOBS = {"src/node/jobs/requested_job.cc": 1}
+TYPED_JOBS = {
+    "src/cli/options.cc": 1,  # The argument of a command, and the text of the editor.
+    "src/cli/dlq/dlq.cc": 1,  # --through
+    "src/cli/inspect/draft_columns.cc": 1,  # The beginning of an unfinished job in the editor.
+    "src/cli/inspect/finite_query.cc": 1,  # A source in the editor's SQL.
+    "src/cli/query/named_query.cc": 1,  # The file of named queries, which outlasts the plan of a job.
+    "src/cli/snapshot/verify.cc": 1,  # A restore takes the text of a snapshot for its argument.
+    "src/node/jobs/requested_job.cc": 1,  # The request of another client.
+    "src/sim/changes/changing_job.cc": 1,  # The simulator types its jobs.
+    "src/sim/time/timed_job.cc": 1,
+    "src/sql/bind/ends.cc": 1,  # The string after FROM.
+}
 ENDING_FILES = ("src/main/", REAL, "src/base/check.cc")
 VAGUE = "Util|Utils|Utility|Helper|Helpers|Common|Manager|Misc"
 VERB_DECLARATION = re.compile(r'(?:\.example = \{|describe_fold<\w+>\()"(\w+)"')

@@ -645,9 +645,9 @@ Status parse(std::vector<std::string> arguments, const Console& console, const C
 
 bool names_job_file(std::string_view word) { return word.ends_with(".yaml") || word.ends_with(".yml"); }
 
-StatusOr<JobFile> load_job_file(const std::string& path, const Console& console, io::Directory* files) {
+StatusOr<JobFile> load_job(const std::string& argument, const Console& console, io::Directory* files) {
   CommandOptions unused;
-  return read_job_file(path, console, files, &unused);
+  return read_verbs(argument, console, files, &unused);
 }
 
 Status load_job_with_options(const std::string& path, const Console& console, io::Directory* files, RunOptions* run) {

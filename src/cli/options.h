@@ -79,8 +79,8 @@ Status parse_statement(const Query& statement, const CommandOptions& options, co
                        const ClientBackend& backend, Invocation* invocation);
 
 bool names_job_file(std::string_view word);
-// Reads a job file and validates its options. Errors in the file's content are in `faults`.
-StatusOr<JobFile> load_job_file(const std::string& path, const Console& console, io::Directory* files);
+// Reads a job file and validates its options. Any other argument is a one-liner. Mistakes in the job are in `faults`.
+StatusOr<JobFile> load_job(const std::string& argument, const Console& console, io::Directory* files);
 // Sets the job of such a file and what its options say, or fails with its first fault.
 Status load_job_with_options(const std::string& path, const Console& console, io::Directory* files, RunOptions* run);
 }  // namespace rs

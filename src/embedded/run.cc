@@ -380,7 +380,8 @@ class EmbeddedRun {
       record_.quarantine_added = !record_.keeps_late_rows;
     }
     RS_RETURN_IF_ERROR(check_same_options(options_, record_, site_.quarantine, updates_));
-    const Status same_types = check_same_parquet_types(site_.job, record_.line, updates_);
+    const StatusOr<JobSpec> before = definition_in(record_);
+    const Status same_types = before.ok() ? check_same_parquet_types(site_.job, *before, updates_) : Ok();
     if (!finished_ && site_.job.rules().checks_parquet_types && !record_.quarantine.empty())
       RS_RETURN_IF_ERROR(same_types);
     has_new_types_ = !updates_ && !same_types.ok();

@@ -5,11 +5,11 @@
 
 #include "base/check.h"
 #include "base/rules.h"
-#include "embedded/released/recorded_definition.h"
 #include "embedded/run.h"
 #include "embedded/state_record.h"
 #include "engine/task/repair.h"
 #include "operators/registry.h"
+#include "plan/released/recorded_job.h"
 #include "plan/stored/stored_plan.h"
 #include "plan/syntax/spelling.h"
 
@@ -41,7 +41,7 @@ Status restore_stage(const StageIdentity& recorded, StageSpec* stage) {
 
 StatusOr<JobSpec> definition_in(const StateJob& record) {
   const std::shared_ptr<const JobSpec> stored = decode_plan(record.plan).value_or(StoredPlan()).definition;
-  return stored ? *stored : parse_recorded_line(record);
+  return job_of_record(record.line, stored.get());
 }
 
 void keep_recorded_programs(const JobIdentity& recorded, JobSpec* job) {

@@ -14,6 +14,7 @@
 #include "base/rules.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/inputs.h"
+#include "plan/released/recorded_job.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/pipeline_tree.h"
 #include "plan/syntax/spelling.h"
@@ -23,7 +24,6 @@
 #include "sql/emit/emitter.h"
 #include "sql/optimize/event_order.h"
 #include "sql/optimize/optimize.h"
-#include "sql/released/printed_job.h"
 
 namespace rs::sql {
 namespace {
@@ -234,6 +234,11 @@ StatusOr<JobSpec> whole_job(const PipelineTree& pipeline, JobQuery query, const 
   return job;
 }
 
+// The plans of earlier revisions store only the text of their stages, so they are made from that.
+StatusOr<JobSpec> in_form_of_revision(const JobSpec& job, const CompileOptions& options) {
+  return job_of_record(job.text, rules_of({.number = options.revision}).stores_definition ? &job : nullptr);
+}
+
 bool is_query_stage(const StageSpec& stage) { return stage.type() == VerbType::kQuery; }
 
 // Returns the job with its first stage `sql` replaced.
@@ -282,7 +287,7 @@ StatusOr<CompiledQuery> compile_script(std::string_view text, const InspectSourc
   RS_RETURN_IF_ERROR(planner_error);
   RS_RETURN_IF_ERROR(check_job(job, inspect));
   absl::StrAppend(&compiled.explanation, "\nas verbs: ", job.text, "\n");
-  RS_ASSIGN_OR_RETURN(formed, released::in_form_of_revision(std::move(job), options.revision));
+  RS_ASSIGN_OR_RETURN(formed, in_form_of_revision(job, options));
   compiled.job = std::move(formed);
   return std::move(compiled);
 }
@@ -299,7 +304,7 @@ StatusOr<CompiledQuery> expand_query_stages(const JobSpec& job, const InspectSou
     RS_ASSIGN_OR_RETURN(next, expand_first_query(expanded, inspect, of_stage));
     expanded = std::move(next);
   }
-  RS_ASSIGN_OR_RETURN(formed, released::in_form_of_revision(std::move(expanded), options.revision));
+  RS_ASSIGN_OR_RETURN(formed, in_form_of_revision(expanded, options));
   return CompiledQuery{.job = std::move(formed)};
 }
 }  // namespace rs::sql

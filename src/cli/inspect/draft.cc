@@ -32,6 +32,7 @@
 #include "plan/bind/schema_files.h"
 #include "plan/sample/ends.h"
 #include "plan/sample/recognize.h"
+#include "plan/syntax/compiled_stage.h"
 #include "plan/syntax/job_file.h"
 #include "plan/syntax/job_text.h"
 
@@ -217,24 +218,20 @@ class Draft {
   }
 
   void parse() {
-    if (is_job_file_text(order_.text)) {
-      command_.words = {std::string(kDraftFile)};
-      context_.files->put(command_.words[0], order_.text);
-      StatusOr<JobFile> file = load_job_file(command_.words[0], context_.console, context_.files);
-      add(file.status());
-      if (!file.ok()) return;
-      for (const Status& fault : file->faults) add(fault);
-      if (errors_.empty()) typed_job_ = job_ = std::move(file->job);
+    const bool is_file = is_job_file_text(order_.text);
+    command_.words = {is_file ? std::string(kDraftFile) : std::string(absl::StripTrailingAsciiWhitespace(order_.text))};
+    std::string& argument = command_.words[0];
+    if (is_file) context_.files->put(argument, order_.text);
+    if (!is_file && (names_job_file(argument) || argument.ends_with(".sql"))) argument += ' ';
+    is_script_ = !is_file && sql::looks_like_sql(argument);
+    if (is_script_) {
+      compile_script(argument);
     } else {
-      command_.words = {std::string(absl::StripTrailingAsciiWhitespace(order_.text))};
-      if (names_job_file(command_.words[0]) || command_.words[0].ends_with(".sql")) command_.words[0] += ' ';
-      is_script_ = sql::looks_like_sql(command_.words[0]);
-      if (is_script_) {
-        compile_script(command_.words[0]);
-      } else {
-        take_job(parse_job(command_.words[0]));
-        typed_job_ = job_ ? job_ : complete_part_of(command_.words[0]);
-      }
+      StatusOr<JobFile> file = load_job(argument, context_.console, context_.files);
+      if (!file.ok()) return add(file.status());
+      for (const Status& fault : file->faults) add(fault);
+      if (file->faults.empty()) job_ = std::move(file->job);
+      typed_job_ = job_ || is_file ? job_ : complete_part_of(argument);
     }
     if (job_ && !is_script_ && sql::has_query_stage(*job_)) {
       JobSpec finite = *job_;
@@ -250,11 +247,6 @@ class Draft {
     add(option_fields(command).status());
     emits_changes_ = !command.emit.empty();
     quarantines_ = !command.on_error.empty() && command.on_error != "fail";
-  }
-
-  void take_job(StatusOr<JobSpec> job) {
-    add(job.status());
-    job_ = job.ok() ? std::optional(*std::move(job)) : std::nullopt;
   }
 
   void compile_script(const std::string& script) {
@@ -274,7 +266,9 @@ class Draft {
     if (compiled->explains)
       return add(make_error(ErrorId::kQuery, "`EXPLAIN` is not a job", {{"next", "remove it, or use rainstorm sql"}}));
     is_compiled_ = true;
-    take_job(compiled_job(*compiled, query, context_.console, context_.files));
+    StatusOr<JobSpec> job = compiled_job(*compiled, query, context_.console, context_.files);
+    add(job.status());
+    job_ = job.ok() ? std::optional(*std::move(job)) : std::nullopt;
     if (job_ && order_.sample && job_->inputs() > 1 && query.is_script())
       add(make_error(ErrorId::kQuery, "your own lines can replace the source only in a query that has just one",
                      {{"next", "clear the lines to preview the query on its sources"}}));
@@ -364,7 +358,7 @@ class Draft {
     StatusOr<Preview> run = preview_job(*job_, samples, runs_programs);
     if (error_id(run.status()) == ErrorId::kSpillFailed && is_compiled_) {
       JobSpec limited = *job_;
-      limited.stages.push_back(parse_job(absl::StrCat("limit ", order_.rows + 1)).value().stages.at(0));
+      limited.stages.push_back(compiled_stage("limit", LimitArguments{.limit = order_.rows + 1}));
       run = preview_job(std::move(limited), samples, runs_programs);
     }
     if (error_id(run.status()) != ErrorId::kSpillFailed) return run;

@@ -13,6 +13,8 @@
 #include "cli/inspect/row_table.h"
 #include "cli/inspect/stored_lines.h"
 #include "cli/inspect/stored_plan.h"
+#include "cli/released/replanned_stages.h"
+#include "control/released/recorded_text.h"
 #include "plan/bind/current_rows.h"
 #include "plan/bind/inputs.h"
 #include "storage/start.h"
@@ -27,10 +29,10 @@ constexpr size_t kResultFiles = 8;  // Of a directory: those with the last names
 // The plan is deleted some time after the job has ended. The typed text then serves as far as it goes.
 JobSpec job_with_known_tables(const Json& listed, const InspectorContext& context) {
   const StatusOr<SubmittedJob> plan = read_stored_plan(context);
-  const std::string text = plan.ok() ? plan->text : text_in(listed, "text");
-  JobSpec job = (plan.ok() ? job_of_plan(*plan, 1) : parse_job(text)).value_or(JobSpec());
+  StatusOr<JobSpec> planned = plan.ok() ? job_of_plan(*plan, 1) : plan.status();
+  const bool has_options = planned.ok() && !plan->planned_text.empty();
+  JobSpec job = planned.ok() ? *std::move(planned) : job_of_recorded_text(text_in(listed, "text"));
   fetch_lookup_tables(&job, storage_calls(context.client)).IgnoreError();
-  const bool has_options = plan.ok() && !plan->planned_text.empty();
   const bool needs_sample_of_table = job.source.format == TableFormat::kCsv || job.pipelines() > 1;
   if (has_options)
     read_table_options(&job).IgnoreError();

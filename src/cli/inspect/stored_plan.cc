@@ -8,15 +8,9 @@
 #include "base/error.h"
 #include "cli/client/jobs/submit_table.h"
 #include "cli/inspect/stored_lines.h"
-#include "control/layout.h"
-#include "node/jobs/updated_plan.h"
-#include "node/released/parsed_definition.h"
 #include "operators/join/lookup/lookup.h"
-#include "operators/verb.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
-#include "plan/plan.h"
-#include "plan/query.h"
 #include "plan/sample/ends.h"
 
 namespace rs {
@@ -30,25 +24,6 @@ StatusOr<SubmittedJob> read_stored_plan(const InspectorContext& context) {
     return make_error(ErrorId::kNoJob, context.start.node + " does not know the job yet", {{"next", "try again"}});
   RS_ASSIGN_OR_RETURN(bytes, read_stored_file(context.start.spec, storage_calls(context.client)));
   return decode_job(bytes);
-}
-
-StatusOr<JobSpec> job_of_plan(const SubmittedJob& plan, size_t most_files) {
-  StatusOr<JobSpec> job = plan.planned_text.empty() ? stored_job(plan) : parse_job(plan.planned_text);
-  if (!job.ok() || job->inputs() != plan.graph.inputs()) return cannot_tap(plan, "this release cannot read its text");
-  keep_stored_programs(plan.graph, &*job);
-  if (plan.definition) inherit_query(*plan.definition, &*job);
-  for (size_t input = 0; input < job->inputs(); ++input) {
-    const std::vector<InputFile>& files = plan.graph.files_of(input);
-    SourceSpec& source = job->source_of(input);
-    source.scheme = plan.graph.source_of(input).connector;  // Local input was uploaded.
-    if (files.empty()) continue;
-    source.paths.clear();
-    for (const InputFile& file : std::span(files).first(std::min(files.size(), most_files)))
-      source.paths.push_back({file.path});
-  }
-  if (job->sink.is_local_file())
-    job->sink = {.csv = job->sink.csv, .options = job->sink.options, .json = job->sink.json};
-  return job;
 }
 
 Status recognize_tables(const JobSpec& earlier, JobSpec* job, const InspectorContext& context) {

@@ -1,4 +1,4 @@
-// Reads the stored plan of a job, and recovers the job that it was planned from.
+// Reads the stored plan of a job, and the tables that planning it again needs.
 #pragma once
 #include <string>
 #include <vector>
@@ -11,9 +11,6 @@
 
 namespace rs {
 StatusOr<SubmittedJob> read_stored_plan(const InspectorContext& context);
-
-// The job as its tasks run it. Its sources name at most `most_files` files of the cluster, and no table is set yet.
-StatusOr<JobSpec> job_of_plan(const SubmittedJob& plan, size_t most_files);
 
 // Samples the job's tables as `submit` does, and sets them as a node does. `earlier` is the stored job, or an empty
 // one.

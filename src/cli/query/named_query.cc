@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "cli/client/files/download.h"
 #include "cli/client/files/upload.h"
+#include "cli/client/jobs/job_definition.h"
 #include "cli/client/jobs/job_revision.h"
 #include "cli/client/jobs/submit_table.h"
 #include "cli/json.h"
@@ -69,6 +70,8 @@ Status has_another_query(const Json& job, const Query& query) {
 
 bool serves_script(const Json& job, ApiClient* client) {
   if (text_in(job, "job").empty()) return false;
+  if (const DefinitionFacts facts = facts_in(job); facts.digest != 0)
+    return std::ranges::count(facts.sinks, kViewScheme) > 0;
   const std::optional<SubmittedJob> plan = plan_of_job(job, *client);
   return plan && serves_views(plan->graph);
 }

@@ -11,12 +11,14 @@
 #include "cli/inspect/stored_plan.h"
 #include "control/layout.h"
 #include "node/jobs/updated_plan.h"
+#include "node/released/parsed_definition.h"
 #include "operators/join/lookup/lookup.h"
 #include "operators/verb.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
+#include "plan/query.h"
 #include "plan/sample/ends.h"
 
 namespace rs {
@@ -51,6 +53,25 @@ bool options_describe_tables(const JobSpec& job, const SubmittedJob& plan) {
   return !plan.planned_text.empty() || job.source.format != TableFormat::kCsv || is_live(job.source);
 }
 }  // namespace
+
+StatusOr<JobSpec> job_of_plan(const SubmittedJob& plan, size_t most_files) {
+  StatusOr<JobSpec> job = plan.planned_text.empty() ? stored_job(plan) : parse_job(plan.planned_text);
+  if (!job.ok() || job->inputs() != plan.graph.inputs()) return cannot_tap(plan, "this release cannot read its text");
+  keep_stored_programs(plan.graph, &*job);
+  if (plan.definition) inherit_query(*plan.definition, &*job);
+  for (size_t input = 0; input < job->inputs(); ++input) {
+    const std::vector<InputFile>& files = plan.graph.files_of(input);
+    SourceSpec& source = job->source_of(input);
+    source.scheme = plan.graph.source_of(input).connector;  // Local input was uploaded.
+    if (files.empty()) continue;
+    source.paths.clear();
+    for (const InputFile& file : std::span(files).first(std::min(files.size(), most_files)))
+      source.paths.push_back({file.path});
+  }
+  if (job->sink.is_local_file())
+    job->sink = {.csv = job->sink.csv, .options = job->sink.options, .json = job->sink.json};
+  return job;
+}
 
 // The plan does not record the number of nodes at its submission, nor whether one of them lacked the row engine.
 StatusOr<std::vector<TappableStage>> match_stages(JobSpec job, const SubmittedJob& plan) {

@@ -7,6 +7,9 @@
 #include "cli/inspect/stored_plan.h"
 
 namespace rs {
+// The job as its tasks run it. Its sources name at most `most_files` files of the cluster, and no table is set yet.
+StatusOr<JobSpec> job_of_plan(const SubmittedJob& plan, size_t most_files);
+
 // Returns what SubmittedJob::stages would hold. Errors: also kCannotTap.
 StatusOr<std::vector<TappableStage>> replan_stages(const SubmittedJob& plan, const InspectorContext& context);
 // Plans `job`, whose tables are set, in each way in which a node may have planned it. Pure. Errors: kCannotTap.

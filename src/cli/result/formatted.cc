@@ -25,6 +25,7 @@
 #include "operators/verb.h"
 #include "plan/bind/stage_output.h"
 #include "plan/plan.h"
+#include "plan/syntax/compiled_stage.h"
 #include "plan/syntax/job_text.h"
 #include "rows/expr/printer.h"
 
@@ -341,13 +342,12 @@ std::unique_ptr<RecordDisplay> display_of_records(ResultFacts facts, const Resul
 
 // The `sort` that gives the current rows the order of the last ORDER BY, if there is one.
 std::vector<StageSpec> stages_for_order(const sql::CompiledQuery& compiled) {
-  std::string keys;
-  for (const sql::DisplayKey& key : compiled.display_order) {
-    rows::Syntax column = rows::column_syntax({compiled.columns.at(key.column).name}, true);
-    rows::print_expression(&column, &keys.append(keys.empty() ? "sort " : ", "));
-    if (key.descending) keys += " desc";
-  }
-  return keys.empty() ? std::vector<StageSpec>() : parse_job(keys).value_or(JobSpec()).stages;
+  if (compiled.display_order.empty()) return {};
+  ListArguments keys;
+  for (const sql::DisplayKey& key : compiled.display_order)
+    keys.items.push_back({.value = rows::column_syntax({compiled.columns.at(key.column).name}, true),
+                          .descending = key.descending ? std::optional(true) : std::nullopt});
+  return {compiled_stage("sort", std::move(keys))};
 }
 }  // namespace
 

@@ -113,13 +113,11 @@ std::string declared_types(const SinkSpec& sink) {
 }
 }  // namespace
 
-Status check_same_parquet_types(const JobSpec& job, const std::string& line, bool is_update) {
-  const StatusOr<JobSpec> recorded = parse_job(line);
-  if (!recorded.ok()) return Ok();
+Status check_same_parquet_types(const JobSpec& job, const JobSpec& recorded, bool is_update) {
   for (const uint32_t branch : job.sinks()) {
-    const bool is_compared = branch == 0 || (!is_update && branch <= recorded->branches.size());
+    const bool is_compared = branch == 0 || (!is_update && branch <= recorded.branches.size());
     if (!is_compared || !job.sink_of(branch).is_container()) continue;
-    const std::string types = declared_types(recorded->sink_of(branch));
+    const std::string types = declared_types(recorded.sink_of(branch));
     if (types == declared_types(job.sink_of(branch))) continue;
     return make_error(ErrorId::kJobChanged, "with a quarantine, types= must be as when the state was created",
                       {{"next", (types.empty() ? "omit it" : "use " + quote_word("types=" + types)) +

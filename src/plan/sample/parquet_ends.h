@@ -19,9 +19,9 @@ StatusOr<ParquetOptions> parse_parquet_options(const TableWords& words, bool unb
 Status check_parquet_source(const SourceSpec& source);
 Status check_parquet_sink(const SinkSpec& sink);
 
-// The types decide which rows a quarantine gets, so they must not change once a state has one. `line` is the state's
-// job. An update may add and remove branches, so then only the last sink is compared. Errors: kJobChanged.
-Status check_same_parquet_types(const JobSpec& job, const std::string& line, bool is_update);
+// The types decide which rows a quarantine gets, so they must not change once a state has one. An update may add and
+// remove branches, so then only the last sink is compared. Errors: kJobChanged.
+Status check_same_parquet_types(const JobSpec& job, const JobSpec& recorded, bool is_update);
 
 // Gives open rows the columns of the job's Parquet source, so that a csv: sink can write them.
 Status select_parquet_columns(const JobSpec& job, RowBuilder* rows);

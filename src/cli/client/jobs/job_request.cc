@@ -39,9 +39,9 @@ std::string* text_option(const std::string& name, ClientCommand* command) {
   return nullptr;
 }
 
-Status read_file(const std::string& path, const Console& console, io::Directory* files, ClientCommand* command,
-                 JobDefinition* definition) {
-  RS_ASSIGN_OR_RETURN(file, load_job_file(path, console, files));
+Status read_typed_job(const std::string& argument, const Console& console, io::Directory* files, ClientCommand* command,
+                      JobDefinition* definition) {
+  RS_ASSIGN_OR_RETURN(file, load_job(argument, console, files));
   if (!file.faults.empty()) return file.faults.front();
   for (const JobOption& option : file.options) {
     if (std::string* const text = text_option(option.name, command)) {
@@ -54,7 +54,7 @@ Status read_file(const std::string& path, const Console& console, io::Directory*
   }
   definition->job = std::move(file.job);
   definition->name = file.name;
-  definition->typed = as_typed_job(definition->job);
+  definition->typed = names_job_file(argument) ? as_typed_job(definition->job) : definition->job;
   return Ok();
 }
 
@@ -169,12 +169,7 @@ StatusOr<JobDefinition> read_job_definition(const std::string& argument, const C
   JobDefinition definition{.query = std::move(script)};
   if (definition.query) definition.query->serves_views = command->serve;
   if (definition.query) return definition;
-  if (names_job_file(argument)) {
-    RS_RETURN_IF_ERROR(read_file(argument, console, files, command, &definition));
-  } else {
-    RS_ASSIGN_OR_RETURN(job, parse_job(argument));
-    definition.typed = definition.job = std::move(job);
-  }
+  RS_RETURN_IF_ERROR(read_typed_job(argument, console, files, command, &definition));
   resolve_local_programs(&definition.job, console, files);
   if (sql::has_query_stage(definition.job))
     definition.query = Query{.text = definition.typed.text, .job = definition.job};
