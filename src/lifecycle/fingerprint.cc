@@ -2,7 +2,6 @@
 #include "lifecycle/fingerprint.h"
 
 #include <algorithm>
-#include <functional>
 #include <string>
 
 #include "base/bytes.h"

@@ -1,7 +1,5 @@
 #include "lifecycle/held_rows.h"
 
-#include <algorithm>
-
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
@@ -11,7 +9,6 @@
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "plan/bind/inputs.h"
-#include "plan/sample/columns.h"
 #include "rows/expr/syntax.h"
 
 namespace rs {

@@ -5,14 +5,11 @@
 #include <map>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
-#include "base/error.h"
 #include "base/variants.h"
 #include "connectors/stream/partitioned_source.h"
-#include "engine/errors/added_quarantine.h"
 #include "engine/framed/operator_work.h"
 #include "lifecycle/continued_clocks.h"
 #include "lifecycle/held_rows.h"

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/bytes.h"
 #include "base/check.h"
-#include "base/error.h"
 #include "base/variants.h"
 #include "engine/log/task_log.h"
 

@@ -1,7 +1,5 @@
 #include "lifecycle/past_rows.h"
 
-#include <algorithm>
-
 #include "engine/source/input_slots.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/stored_results.h"

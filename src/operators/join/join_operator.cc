@@ -6,7 +6,6 @@
 #include <functional>
 #include <utility>
 
-#include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"

@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "operators/join/join_state.h"
 #include "rows/value/convert.h"
-#include "rows/value/numbers.h"
 #include "rows/value/reading.h"
 
 namespace rs::joins {

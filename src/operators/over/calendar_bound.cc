@@ -1,7 +1,5 @@
 #include "operators/over/calendar_bound.h"
 
-#include <utility>
-
 #include "absl/strings/numbers.h"
 #include "rows/value/times.h"
 

@@ -1,6 +1,5 @@
 // The quantiles of a frame.
 #include <cmath>
-#include <iterator>
 #include <map>
 #include <utility>
 
@@ -11,7 +10,6 @@
 #include "operators/over/spilled_rows.h"
 #include "operators/weighted/sender.h"
 #include "rows/value/convert.h"
-#include "rows/value/numbers.h"
 
 namespace rs::over {
 namespace {

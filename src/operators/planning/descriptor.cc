@@ -1,7 +1,6 @@
 // parse, set and unnest.
 #include <algorithm>
 
-#include "base/check.h"
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"
 #include "operators/planning/parse_verb.h"

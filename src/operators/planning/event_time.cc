@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "operators/planning/passed_times.h"
 #include "operators/planning/read_time.h"

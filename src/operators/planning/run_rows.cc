@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "engine/selection.h"
 #include "format/text/buffer.h"
-#include "format/text/field.h"
 #include "rows/program/runner.h"
 #include "rows/value/convert.h"
 

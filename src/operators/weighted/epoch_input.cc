@@ -1,8 +1,6 @@
 #include "operators/weighted/epoch_input.h"
 
 #include <algorithm>
-#include <cstring>
-#include <tuple>
 #include <utility>
 
 #include "base/bytes.h"

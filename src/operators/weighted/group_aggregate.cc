@@ -1,7 +1,5 @@
 #include "operators/weighted/group_aggregate.h"
 
-#include <utility>
-
 #include "base/check.h"
 #include "operators/aggregate/stats/aggregates.h"
 #include "operators/aggregate/stats/big_number.h"

@@ -3,7 +3,6 @@
 // A row of the input is one byte for the type of each key, followed by its typed arguments. The value of a group is its
 // last result, the number of its rows for each combination of those types, and what its aggregates keep.
 #include <algorithm>
-#include <utility>
 
 #include "base/check.h"
 #include "base/variants.h"

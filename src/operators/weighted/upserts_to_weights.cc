@@ -4,7 +4,6 @@
 // The value of a key is its line (upsert_values.h). A held value waits for the end of its transaction (R7) or of its
 // window, and is empty if it deletes the key.
 #include <cstdlib>
-#include <utility>
 
 #include "base/check.h"
 #include "base/variants.h"

@@ -1,7 +1,5 @@
 #include "operators/window/group_merger.h"
 
-#include <bit>
-#include <cstring>
 #include <utility>
 
 #include "base/check.h"

@@ -18,7 +18,6 @@
 #include "plan/bind/sink_table.h"
 #include "plan/bind/stream_key.h"
 #include "plan/bind/view_sink.h"
-#include "plan/sample/columns.h"
 #include "plan/sample/ends.h"
 #include "plan/sample/file_types.h"
 #include "plan/sample/output_mark.h"

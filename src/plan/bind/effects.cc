@@ -11,7 +11,6 @@
 #include "operators/aggregate/stats/plan.h"
 #include "operators/planning/event_time.h"
 #include "operators/program_traits.h"
-#include "plan/sample/columns.h"
 #include "plan/syntax/spelling.h"
 
 namespace rs {

@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "base/check.h"
-#include "base/error.h"
 #include "base/fields.h"
 #include "base/rules.h"
 #include "plan/bind/bind.h"

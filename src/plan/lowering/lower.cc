@@ -6,7 +6,6 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
@@ -14,7 +13,6 @@
 #include "connectors/external/external.h"
 #include "engine/framed/operator_process.h"
 #include "engine/framed/operator_work.h"
-#include "engine/task/chunk.h"
 #include "engine/time/time_paths.h"
 #include "operators/lines/words/words.h"
 #include "operators/order/sort/sort.h"
@@ -24,7 +22,6 @@
 #include "operators/weighted/specs.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/effects.h"
-#include "plan/bind/external_plan.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/bind/multiline.h"
 #include "plan/bind/pending_time.h"

@@ -1,6 +1,5 @@
 #include "plan/sample/change_rows.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "connectors/changes.h"

@@ -6,7 +6,6 @@
 #include "base/rules.h"
 #include "format/data_type.h"
 #include "format/table/marks.h"
-#include "operators/planning/run_rows.h"
 #include "plan/sample/columns.h"
 
 namespace rs {

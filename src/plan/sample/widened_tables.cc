@@ -7,7 +7,6 @@
 
 #include "absl/strings/ascii.h"
 #include "base/rules.h"
-#include "codecs/codec.h"
 #include "codecs/widening.h"
 #include "connectors/changes.h"
 #include "plan/released/sampling.h"

@@ -9,7 +9,6 @@
 #include "operators/registry.h"
 #include "operators/weighted/temporal_filter.h"
 #include "plan/bind/inputs.h"
-#include "plan/sample/columns.h"
 #include "plan/syntax/parse_job.h"
 #include "plan/syntax/spelling.h"
 

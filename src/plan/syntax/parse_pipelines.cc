@@ -5,7 +5,6 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "engine/graph.h"
 #include "operators/join_type.h"
 #include "operators/planning/event_time.h"

@@ -1,7 +1,5 @@
 #include "spark/ends/live_kafka_client.h"
 
-#include <algorithm>
-
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"

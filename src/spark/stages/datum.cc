@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "format/text/python_text.h"
-#include "rows/value/convert.h"
 
 namespace rs::spark {
 namespace {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "format/text/python_text.h"
 #include "operators/planning/row_builder.h"
 #include "operators/registry.h"
 #include "operators/spark_writer.h"

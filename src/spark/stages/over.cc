@@ -3,13 +3,11 @@
 #include "spark/stages/over.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
-#include "format/text/python_text.h"
 #include "spark/stages/groups.h"
 #include "spark/stages/steps.h"
 #include "spark/values/operations.h"

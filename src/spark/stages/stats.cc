@@ -1,5 +1,4 @@
 // Translates stats and the simple aggregates into groupBy() and agg().
-#include <algorithm>
 #include <map>
 #include <utility>
 

@@ -12,7 +12,6 @@
 #include "base/rules.h"
 #include "connectors/table_shape.h"
 #include "format/parquet/options.h"
-#include "format/table/cells.h"
 #include "format/table/marks.h"
 #include "format/text/python_text.h"
 #include "spark/stages/steps.h"

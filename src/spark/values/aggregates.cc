@@ -1,5 +1,4 @@
 // The aggregates of `stats` and of the simple verbs. Those of text are in python/aggregates.py and sums.py.
-#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "rows/value/convert.h"
 #include "spark/values/operations.h"

@@ -2,7 +2,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "format/text/python_text.h"
-#include "operators/spark_writer.h"
 #include "spark/values/operations.h"
 
 namespace rs::spark {

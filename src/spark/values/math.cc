@@ -1,5 +1,4 @@
 // The functions of rows/functions/math.cc.
-#include <algorithm>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"

@@ -8,7 +8,6 @@
 #include "absl/strings/numbers.h"
 #include "base/check.h"
 #include "rows/value/convert.h"
-#include "rows/value/numbers.h"
 
 namespace rs::stats {
 namespace {

@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "operators/aggregate/stats/aggregates.h"
-#include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 
 namespace rs::stats {

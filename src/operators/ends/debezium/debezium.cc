@@ -4,7 +4,6 @@
 #include <charconv>
 #include <optional>
 #include <ranges>
-#include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"

@@ -2,7 +2,6 @@
 #include "operators/lines/cut/cut.h"
 
 #include <limits>
-#include <optional>
 
 #include "base/check.h"
 #include "format/text/literal.h"

@@ -2,7 +2,6 @@
 // no match holds a '\n', so none reaches over a line's end.
 #include "operators/lines/replace/replace.h"
 
-#include <algorithm>
 #include <cstring>
 #include <optional>
 

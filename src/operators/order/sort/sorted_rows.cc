@@ -6,7 +6,6 @@
 #include <cstring>
 #include <numeric>
 #include <optional>
-#include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"

@@ -1,5 +1,4 @@
 // The verbs `tee`, `union` and `also`. They have no operators: the planner connects the stages around them.
-#include <algorithm>
 
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"

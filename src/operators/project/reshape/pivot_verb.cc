@@ -16,7 +16,6 @@
 #include "engine/spill/sorter.h"
 #include "engine/task/chunk_router.h"
 #include "engine/task/stateful_operator.h"
-#include "format/text/field.h"
 #include "format/text/scan.h"
 #include "operators/aggregate/faults.h"
 #include "operators/project/reshape/reshape.h"
