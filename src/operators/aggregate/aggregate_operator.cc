@@ -1,9 +1,8 @@
-// An aggregate task's epochs: the overlay is the list of payloads that came; closing folds them into the state.
+// The operator of an aggregate on plain lines. When an epoch closes, it folds its payloads into the state.
 #include "base/check.h"
-#include "engine/task/chunk_router.h"
-#include "engine/task/stateful_operator.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/aggregate/by_key.h"
+#include "operators/aggregate/stats/groups.h"
 
 namespace rs {
 namespace {
@@ -14,31 +13,24 @@ std::unique_ptr<AggregateState> make_bounded_state(const AggregateSpec& spec, co
   return std::make_unique<SpillingState>(aggregate::make_key_state(spec), context.scratch, use);
 }
 
-class AggregateOperator : public StatefulOperator {
+class AggregateOperator final : public stats::EpochOperator {
  public:
   AggregateOperator(const AggregateSpec& spec, const StatefulContext& context)
-      : state_(make_bounded_state(spec, context)), emit_changes_(context.emit_changes), chain_(context.chain) {}
+      : EpochOperator(context.chain), state_(make_bounded_state(spec, context)), emit_changes_(context.emit_changes) {}
 
-  void chunk(size_t, Chunk chunk) override { overlay_.push_back(std::move(chunk)); }
-  void discard() override { overlay_.clear(); }
   void seal() override {
-    closing_ = std::move(overlay_);
-    overlay_.clear();
+    EpochOperator::seal();
     folded_ = 0;
   }
 
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
     for (; folded_ < closing_.size(); ++folded_) {
       const Chunk& chunk = closing_[folded_];
-      RS_CHECK(chunk.kind == PayloadKind::kEntries && chunk.epoch == closed.epoch, "entries, of the closing epoch");
+      RS_CHECK(chunk.epoch == closed.epoch, "the chunk is of the closing epoch");
       RS_RETURN_IF_ERROR(state_->fold(*chunk.payload));
     }
     Status status;
-    auto emit = [&](std::string_view lines) {
-      if (!status.ok() || lines.empty()) return;
-      Run all{0, static_cast<uint32_t>(lines.size())};
-      status = chain_->process(Batch{lines, {&all, 1}});
-    };
+    const AggregateState::Lines emit = emitter(&status);
     if (emit_changes_ ? closed.partial : !closed.final) return true;
     RS_ASSIGN_OR_RETURN(done, emit_changes_ ? state_->take_changed_step(emit) : state_->finals_step(emit));
     RS_RETURN_IF_ERROR(status);
@@ -46,14 +38,11 @@ class AggregateOperator : public StatefulOperator {
     return done;
   }
 
-  const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return state_.get(); }
 
  private:
   std::unique_ptr<AggregateState> state_;
   bool emit_changes_;
-  Chain* chain_;
-  std::vector<Chunk> overlay_, closing_;
   size_t folded_ = 0;  // So many chunks of closing_ are in the state.
 };
 }  // namespace

@@ -2,9 +2,12 @@
 #pragma once
 #include <charconv>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 
+#include "base/check.h"
 #include "format/decimal.h"
+#include "operators/aggregate/aggregate.h"
 #include "operators/aggregate/payload.h"
 
 namespace rs::aggregate {
@@ -73,4 +76,25 @@ struct ExtremeFold : DecimalFold {
 };
 using MinFold = ExtremeFold<-1>;
 using MaxFold = ExtremeFold<1>;
+
+template <class Base, template <class> class Kind>
+std::unique_ptr<Base> make_for_fold(const AggregateSpec& spec) {
+  switch (spec.fold) {
+    case AggregateSpec::Fold::kCount:
+      return std::make_unique<Kind<CountFold>>(spec);
+    case AggregateSpec::Fold::kDistinct:
+      return std::make_unique<Kind<SetFold>>(spec);
+    case AggregateSpec::Fold::kSum:
+      return std::make_unique<Kind<SumFold>>(spec);
+    case AggregateSpec::Fold::kAverage:
+      return std::make_unique<Kind<AverageFold>>(spec);
+    case AggregateSpec::Fold::kMin:
+      return std::make_unique<Kind<MinFold>>(spec);
+    case AggregateSpec::Fold::kMax:
+      return std::make_unique<Kind<MaxFold>>(spec);
+    case AggregateSpec::Fold::kTop:
+      break;
+  }
+  RS_CHECK(false, "top has no key");
+}
 }  // namespace rs::aggregate

@@ -143,22 +143,6 @@ class KeyCombiner final : public Combiner {
 }  // namespace
 
 std::unique_ptr<Combiner> make_key_combiner(const AggregateSpec& spec) {
-  switch (spec.fold) {
-    case AggregateSpec::Fold::kCount:
-      return std::make_unique<KeyCombiner<CountFold>>(spec);
-    case AggregateSpec::Fold::kDistinct:
-      return std::make_unique<KeyCombiner<SetFold>>(spec);
-    case AggregateSpec::Fold::kSum:
-      return std::make_unique<KeyCombiner<SumFold>>(spec);
-    case AggregateSpec::Fold::kAverage:
-      return std::make_unique<KeyCombiner<AverageFold>>(spec);
-    case AggregateSpec::Fold::kMin:
-      return std::make_unique<KeyCombiner<MinFold>>(spec);
-    case AggregateSpec::Fold::kMax:
-      return std::make_unique<KeyCombiner<MaxFold>>(spec);
-    case AggregateSpec::Fold::kTop:
-      break;
-  }
-  RS_CHECK(false, "top has no key");
+  return make_for_fold<Combiner, KeyCombiner>(spec);
 }
 }  // namespace rs::aggregate

@@ -201,22 +201,6 @@ void KeyState<Fold>::snapshot(const std::function<void(KeyGroup, std::string_vie
 }  // namespace
 
 std::unique_ptr<SpillableState> make_key_state(const AggregateSpec& spec) {
-  switch (spec.fold) {
-    case AggregateSpec::Fold::kCount:
-      return std::make_unique<KeyState<CountFold>>(spec);
-    case AggregateSpec::Fold::kDistinct:
-      return std::make_unique<KeyState<SetFold>>(spec);
-    case AggregateSpec::Fold::kSum:
-      return std::make_unique<KeyState<SumFold>>(spec);
-    case AggregateSpec::Fold::kAverage:
-      return std::make_unique<KeyState<AverageFold>>(spec);
-    case AggregateSpec::Fold::kMin:
-      return std::make_unique<KeyState<MinFold>>(spec);
-    case AggregateSpec::Fold::kMax:
-      return std::make_unique<KeyState<MaxFold>>(spec);
-    case AggregateSpec::Fold::kTop:
-      break;
-  }
-  RS_CHECK(false, "top has no key");
+  return make_for_fold<SpillableState, KeyState>(spec);
 }
 }  // namespace rs::aggregate

@@ -1,5 +1,6 @@
 // Writes entries (engine/log/entries.h), and reads the numbers in them.
 #pragma once
+#include <bit>
 #include <cstdint>
 #include <cstring>
 #include <string>
@@ -20,6 +21,12 @@ inline char* put_varint(uint64_t value, char* to) {  // at most kMaxVarint bytes
 char* put_decimal(const Decimal& number, char* to);  // at most 20 bytes
 // A number with another one behind it: no byte of it is below 0x80. At most kMaxVarint + 1 bytes.
 char* put_inner(uint64_t value, char* to);
+// Appends the number of significant bytes, and then these from the highest on, so that bytes compare as numbers do.
+inline void put_ordered(uint64_t number, std::string* out) {
+  const auto bytes = static_cast<int>((std::bit_width(number) + 7) / 8);
+  out->push_back(static_cast<char>(bytes));
+  for (int i = bytes; i-- > 0;) out->push_back(static_cast<char>(number >> (8 * i)));
+}
 
 // Behind the last byte, or nullptr: cut short, longer than needed, or out of range.
 const char* get_decimal(const char* at, const char* end, Decimal* number);

@@ -1,17 +1,16 @@
 // Rows wait in a RowQueue until the watermark has passed them. Each is then emitted unless the last row that was kept
 // for its key is at most the given span older.
-#include <algorithm>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/log/entries.h"
 #include "engine/log/group_payloads.h"
-#include "engine/task/stateful_operator.h"
 #include "engine/time/row_queue.h"
 #include "operators/aggregate/faults.h"
+#include "operators/aggregate/passive_state.h"
 #include "operators/aggregate/stats/group_key.h"
+#include "operators/aggregate/stats/groups.h"
 #include "operators/join/epoch_output.h"
 #include "operators/join/row_sender.h"
 #include "operators/join/specs.h"
@@ -51,7 +50,7 @@ class DedupSender final : public RowSender {
 };
 
 // An entry is either a waiting row, or the time of the last row that was kept for its key.
-class DedupState final : public AggregateState {
+class DedupState final : public aggregate::SteppedState {
  public:
   DedupState(const DedupWithinSpec& spec, Scratch* scratch) : spec_(spec), waiting_(scratch), kept_(scratch) {}
 
@@ -68,15 +67,6 @@ class DedupState final : public AggregateState {
     RS_RETURN_IF_ERROR(waiting_.drop_before(watermark_of(progress)));
     return forget_keys(watermark_of(progress));
   }
-  void finals(const Lines&) override {}
-  void track_changes(bool) override {}
-  void take_changed(const Lines&) override {}
-  void snapshot(const Groups& sink) const override {
-    StatusOr<bool> done = false;
-    while (done.ok() && !*done) done = visit_step(sink);
-    RS_CHECK(done.ok(), "only a state in memory is visited in one step");
-  }
-  StatusOr<bool> snapshot_step(const Groups& sink) override { return visit_step(sink); }
   bool share_with(AggregateState* empty) override {
     auto& copy = dynamic_cast<DedupState&>(*empty);
     waiting_.share_with(&copy.waiting_);
@@ -85,7 +75,6 @@ class DedupState final : public AggregateState {
   }
   size_t keys() const override { return kept_.keys(); }
   size_t bytes() const override { return waiting_.bytes() + kept_.bytes(); }
-  size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
 
   int64_t watermark_of(const TimeProgress& progress) const {
     return spec_.place || progress.lowest() == kEndOfTime ? progress.lowest() : progress.epoch_micros;
@@ -140,7 +129,7 @@ class DedupState final : public AggregateState {
     return row ? waiting_.add(row->time, entry) : aggregate::malformed_payload();
   }
 
-  StatusOr<bool> visit_step(const Groups& sink) const {
+  StatusOr<bool> visit_step(const Groups& sink) const override {
     if (!has_visited_rows_) {
       RS_ASSIGN_OR_RETURN(done, waiting_.snapshot_step(sink));
       has_visited_rows_ = done;
@@ -161,19 +150,14 @@ class DedupState final : public AggregateState {
   mutable bool has_visited_rows_ = false;
 };
 
-class DedupOperator final : public StatefulOperator {
+class DedupOperator final : public stats::EpochOperator {
  public:
   DedupOperator(const DedupWithinSpec& spec, const StatefulContext& context)
-      : spec_(spec), state_(spec, context.scratch), out_(context.chain) {}
+      : EpochOperator(context.chain), spec_(spec), state_(spec, context.scratch), out_(context.chain) {}
 
-  void chunk(size_t, Chunk chunk) override {
-    RS_CHECK(chunk.kind == PayloadKind::kEntries, "dedup gets entries");
-    open_.push_back(std::move(chunk));
-  }
-  void discard() override { open_.clear(); }
   void seal() override {
     RS_CHECK(closing_.empty(), "one epoch at a time");
-    closing_ = std::exchange(open_, {});
+    EpochOperator::seal();
     sort_by_split(&closing_);
     out_.clear_changes();
   }
@@ -222,7 +206,6 @@ class DedupOperator final : public StatefulOperator {
   const DedupWithinSpec& spec_;
   DedupState state_;
   EpochOutput out_;
-  std::vector<Chunk> open_, closing_;
 };
 
 class DedupWithinVerb final : public VerbOf<DedupWithinSpec> {

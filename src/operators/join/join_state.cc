@@ -183,12 +183,6 @@ bool JoinState::share_with(AggregateState* empty) {
   return true;
 }
 
-void JoinState::snapshot(const Groups& sink) const {
-  StatusOr<bool> done = false;
-  while (done.ok() && !*done) done = visit_step(sink);
-  RS_CHECK(done.ok(), "only a state in memory is visited in one step");
-}
-
 Status JoinState::restore_progress(const TimeProgress& progress) {
   RS_ASSIGN_OR_RETURN(done, expire(watermarks_of(progress), nullptr));
   RS_CHECK(done, "only output fills a step");

@@ -14,10 +14,9 @@
 #include <vector>
 
 #include "base/check.h"
-#include "engine/aggregate.h"
-#include "engine/log/entries.h"
 #include "engine/spill/state_store.h"
 #include "format/text/short_copy.h"
+#include "operators/aggregate/passive_state.h"
 #include "operators/join/bucket_pages.h"
 #include "operators/join/epoch_output.h"
 #include "operators/join/specs.h"
@@ -51,7 +50,7 @@ std::string_view timed_record(int64_t time, std::string_view values, std::string
 // The size of the first record, or 0 if it is malformed.
 size_t checked_record_bytes(std::string_view records, bool is_timed);
 
-class JoinState final : public AggregateState {
+class JoinState final : public aggregate::SteppedState {
  public:
   using Watermarks = std::array<int64_t, 2>;  // By side.
 
@@ -59,16 +58,10 @@ class JoinState final : public AggregateState {
 
   Status fold(std::string_view payload) override;
   Status restore_progress(const TimeProgress& progress) override;
-  void finals(const Lines&) override {}
-  void track_changes(bool) override {}
-  void take_changed(const Lines&) override {}
-  void snapshot(const Groups& sink) const override;
-  StatusOr<bool> snapshot_step(const Groups& sink) override { return visit_step(sink); }
   bool share_with(AggregateState* empty) override;
   size_t keys() const override { return stores_[kLeftSide].keys() + stores_[kRightSide].keys(); }
   size_t bytes() const override;
   int64_t next_due() const;  // No bucket expires before this watermark.
-  size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
 
   Watermarks watermarks_of(const TimeProgress& progress) const;
   int64_t span_of(int64_t time) const;  // The number of the bucket, with `within`.
@@ -111,7 +104,7 @@ class JoinState final : public AggregateState {
   void clear_side(size_t side);
   std::string_view key_of(std::string_view bucket) const;
   int64_t due_of(size_t part, std::string_view bucket, std::string_view records) const;
-  StatusOr<bool> visit_step(const Groups& sink) const;
+  StatusOr<bool> visit_step(const Groups& sink) const override;
   Status erase_due(size_t part, int64_t watermark);
   StatusOr<bool> expire_at_end(const Watermarks& watermarks, EpochOutput* out);
   StatusOr<bool> expire_left_rows(int64_t watermark, EpochOutput* out);

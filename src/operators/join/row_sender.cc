@@ -19,14 +19,6 @@ namespace {
 constexpr size_t kLongestEntryBytes = kLongestMadeLineBytes - kKeyRoom;
 }  // namespace
 
-Status RowSender::add(const Batch& in, Emitter& to) {
-  to_ = &to;
-  input_ = in.text;
-  runner_.read_from(in.typed);
-  for (const Run& run : in.runs) RS_RETURN_IF_ERROR(runner_.add(in.text.substr(run.begin, run.end - run.begin), *this));
-  return runner_.flush(*this);
-}
-
 Status RowSender::take(const rows::RowBatch& batch) {
   encode(batch, input_);
   if (longest_entry_ <= kLongestEntryBytes) return status_;

@@ -5,16 +5,13 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/aggregate.h"
 #include "format/text/buffer.h"
-#include "rows/program/runner.h"
+#include "operators/aggregate/combiners.h"
 
 namespace rs::joins {
-class RowSender : public Combiner, private rows::RowReceiver {
+class RowSender : public aggregate::ProgramCombiner {
  public:
-  explicit RowSender(const rows::Program& program) : runner_(program) {}  // The program must outlive the sender.
-
-  Status add(const Batch& in, Emitter& to) final;
+  using ProgramCombiner::ProgramCombiner;
   void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) override;
   size_t bytes() const override { return entries_.size() + routes_.size() * sizeof(Route); }
   size_t entry_bytes(std::string_view payload) const final;
@@ -27,7 +24,6 @@ class RowSender : public Combiner, private rows::RowReceiver {
   // The same in two steps, between which the caller writes the body. `hash` is that of the key.
   char* begin_entry(std::string_view key, size_t most_body_bytes);
   void end_entry(char* body, char* end, uint64_t hash);
-  Status refuse(std::string_view line, const Status& why) final { return to_->refuse(line, why); }
   void pass_null_times() { runner_.pass_null_times(); }
   void fail(const Status& why) { status_.Update(why); }  // Ends the job after the batch.
 
@@ -38,14 +34,10 @@ class RowSender : public Combiner, private rows::RowReceiver {
   };
 
   Status take(const rows::RowBatch& batch) final;
-  PartitionClock* clock() final { return to_->clock(); }
 
-  rows::Runner runner_;
   TextBuffer entries_;  // In the order of the input.
   std::vector<Route> routes_;
   size_t longest_entry_ = 0;
   Status status_;
-  Emitter* to_ = nullptr;  // These two are valid during add().
-  std::string_view input_;
 };
 }  // namespace rs::joins

@@ -1,20 +1,12 @@
 #include "operators/over/record.h"
 
-#include <bit>
-
 #include "base/bytes.h"
 #include "base/check.h"
+#include "operators/aggregate/payload.h"
 #include "rows/value/convert.h"
 
 namespace rs::over {
 namespace {
-// Writes the number of significant bytes, and then these from the highest on, so that bytes compare as numbers do.
-void put_ordered_number(uint64_t number, std::string* out) {
-  const auto bytes = static_cast<int>((std::bit_width(number) + 7) / 8);
-  out->push_back(static_cast<char>(bytes));
-  for (int i = bytes; i-- > 0;) out->push_back(static_cast<char>(number >> (8 * i)));
-}
-
 // Ends a record with the sizes of its order keys and of the bytes that break ties.
 void end_record(size_t order_bytes, size_t tie_bytes, std::string* record) {
   RS_CHECK(order_bytes <= UINT32_MAX && tie_bytes < static_cast<uint8_t>(kKeyStateMark), "the sizes fit their fields");
@@ -28,7 +20,7 @@ void RecordWriter::begin(Epoch epoch, const Origin& origin) {
   piece_.clear();
   for (const uint64_t number :
        {uint64_t{epoch.value}, uint64_t{origin.split}, uint64_t{origin.task.value}, uint64_t{origin.piece}})
-    put_ordered_number(number, &piece_);
+    aggregate::put_ordered(number, &piece_);
   row_number_ = 0;
 }
 
@@ -45,8 +37,8 @@ void RecordWriter::put(const rows::RowBatch& batch, uint32_t row, std::string* o
   if (spec_.ties_follow_input && spec_.mode != OverSpec::Mode::kArrival) {
     if (spec_.mode == OverSpec::Mode::kEventTime)
       for (const rows::Slot slot : {spec_.time->partition, spec_.time->sequence})
-        put_ordered_number(static_cast<uint64_t>(value(slot).integer), &body);
-    put_ordered_number(row_number_++, &body.append(piece_));
+        aggregate::put_ordered(static_cast<uint64_t>(value(slot).integer), &body);
+    aggregate::put_ordered(row_number_++, &body.append(piece_));
   }
   const size_t inputs_at = body.size();
   for (const rows::Slot slot : spec_.inputs) {

@@ -4,10 +4,10 @@
 #include <string>
 
 #include "base/check.h"
-#include "engine/log/entries.h"
 #include "engine/log/group_payloads.h"
 #include "engine/spill/scratch.h"
 #include "operators/aggregate/faults.h"
+#include "operators/aggregate/passive_state.h"
 #include "operators/aggregate/stats/groups.h"
 #include "operators/join/epoch_output.h"
 #include "operators/order/sort/sorted_rows.h"
@@ -18,7 +18,7 @@ namespace rs::over {
 namespace {
 // What it sorts is the key with its length, followed by the record. Its own entries have the key alone, since that
 // decides their task in a rescale.
-class SortingState final : public AggregateState {
+class SortingState final : public aggregate::PassiveState {
  public:
   SortingState(const OverSpec& spec, Scratch* scratch) : spec_(spec), scratch_(scratch) { clear(); }
 
@@ -34,14 +34,10 @@ class SortingState final : public AggregateState {
     }
     return rows_->fold(converted_);
   }
-  void finals(const Lines&) override {}
-  void track_changes(bool) override {}
-  void take_changed(const Lines&) override {}
   void snapshot(const Groups& sink) const override { rows_->snapshot(regrouping(sink)); }
   StatusOr<bool> snapshot_step(const Groups& sink) override { return rows_->snapshot_step(regrouping(sink)); }
   size_t keys() const override { return rows_->keys(); }
   size_t bytes() const override { return rows_->bytes(); }
-  size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
 
   // Appends the next rows in order, each after its length. Returns true after the last one.
   StatusOr<bool> take_sorted(std::string* rows) {

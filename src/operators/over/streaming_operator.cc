@@ -5,16 +5,16 @@
 #include <utility>
 
 #include "base/check.h"
-#include "engine/log/entries.h"
 #include "engine/time/row_queue.h"
 #include "operators/aggregate/faults.h"
+#include "operators/aggregate/passive_state.h"
 #include "operators/aggregate/stats/groups.h"
 #include "operators/over/keyed_partitions.h"
 #include "operators/over/operators.h"
 
 namespace rs::over {
 namespace {
-class StreamingState final : public AggregateState {
+class StreamingState final : public aggregate::SteppedState {
  public:
   StreamingState(const OverSpec& spec, Scratch* scratch) : spec_(spec), waiting_(scratch), partitions_(spec, scratch) {}
 
@@ -25,18 +25,8 @@ class StreamingState final : public AggregateState {
       if (!done.ok() || *done) return done.status();
     }
   }
-  void finals(const Lines&) override {}
-  void track_changes(bool) override {}
-  void take_changed(const Lines&) override {}
-  void snapshot(const Groups& sink) const override {
-    StatusOr<bool> done = false;
-    while (done.ok() && !*done) done = visit_step(sink);
-    RS_CHECK(done.ok(), "only a state in memory is visited in one step");
-  }
-  StatusOr<bool> snapshot_step(const Groups& sink) override { return visit_step(sink); }
   size_t keys() const override { return partitions_.keys(); }
   size_t bytes() const override { return waiting_.bytes() + partitions_.bytes(); }
-  size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
 
   StatusOr<int64_t> oldest_waiting_time() { return partitions_.oldest_waiting_time(); }
 
@@ -85,7 +75,7 @@ class StreamingState final : public AggregateState {
     return record ? partitions_.push(key, *record, time, out) : aggregate::malformed_payload();
   }
 
-  StatusOr<bool> visit_step(const Groups& sink) const {
+  StatusOr<bool> visit_step(const Groups& sink) const override {
     RS_CHECK(!next_, "a snapshot holds whole epochs");
     RS_ASSIGN_OR_RETURN(done, has_visited_rows_ ? partitions_.snapshot_step(sink) : waiting_.snapshot_step(sink));
     if (done) has_visited_rows_ = !has_visited_rows_;
@@ -113,7 +103,6 @@ class StreamingOperator final : public stats::EpochOperator {
     if (done.value_or(false)) added_ = 0;
     return out_.end_step(done, closed.epoch, wake);
   }
-  const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return &state_; }
   bool finals_follow_from_state() const override { return false; }
   int64_t oldest_open_time() const override { return oldest_time_; }

@@ -35,15 +35,15 @@ std::optional<int64_t> constant_move(const rows::Expression& in, const rows::Nod
     return std::nullopt;
   return node.text == "+" ? span.integer : -span.integer;
 }
+}  // namespace
 
-uint32_t append_subtree(const rows::Expression& from, uint32_t root, rows::Expression* to) {
+uint32_t copy_subtree(const rows::Expression& from, uint32_t root, rows::Expression* to) {
   RS_CHECK(root < from.nodes.size() && to != &from, "a node is copied to another expression");
   rows::Node node = from.nodes[root];
-  for (uint32_t& argument : node.arguments) argument = append_subtree(from, argument, to);
+  for (uint32_t& argument : node.arguments) argument = copy_subtree(from, argument, to);
   to->nodes.push_back(std::move(node));
   return static_cast<uint32_t>(to->nodes.size() - 1);
 }
-}  // namespace
 
 std::optional<int64_t> lag_of_time(rows::Slot time, const RowBuilder& rows) {
   const std::optional<int64_t> own = rows.lag_of(time);
@@ -55,7 +55,7 @@ MovedTime without_constant_move(const RowColumn& time, RowBuilder* rows) {
   const std::optional<int64_t> micros = value != nullptr ? constant_move(*value, value->nodes.back()) : std::nullopt;
   if (!micros) return {time};
   rows::Expression first;
-  append_subtree(*value, value->nodes.back().arguments[0], &first);
+  copy_subtree(*value, value->nodes.back().arguments[0], &first);
   const rows::Node& inner = without_time_casts(first, first.nodes.back());
   RowColumn base{.name = inner.kind == rows::Node::Kind::kColumn ? inner.text : time.name};
   if (is_time_cast(first.nodes.back())) base.type = rows::Type::kTime;

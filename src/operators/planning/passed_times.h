@@ -15,6 +15,9 @@ constexpr int64_t kAmongTimes = -2;
 // The same as RowProperties::lag_of(), but with Rules::holds_watermarks it also sees through a cast to a time.
 std::optional<int64_t> lag_of_time(rows::Slot time, const RowBuilder& rows);
 
+// Appends the node `root` and all that it is computed from to *to, and returns its index there.
+uint32_t copy_subtree(const rows::Expression& from, uint32_t root, rows::Expression* to);
+
 struct MovedTime {
   RowColumn base;
   int64_t micros = 0;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -10,6 +9,7 @@
 #include "absl/strings/substitute.h"
 #include "base/check.h"
 #include "base/rules.h"
+#include "operators/planning/passed_times.h"
 #include "rows/functions/settings.h"
 #include "rows/value/convert.h"
 #include "rows/value/times.h"
@@ -38,14 +38,6 @@ FormatLacks format_lacks(const rows::Expression& in, const rows::Node& node) {
   if (!items || items->empty() || rows::has_specifier(*items, "Yy")) return FormatLacks::kNothing;
   return rows::has_specifier(*items, "mbB") && rows::has_specifier(*items, "d") ? FormatLacks::kYear
                                                                                 : FormatLacks::kDate;
-}
-
-uint32_t copy_subtree(const rows::Expression& from, uint32_t root, rows::Expression* to) {
-  RS_CHECK(root < from.nodes.size() && to != &from, "a node is copied to another expression");
-  rows::Node node = from.nodes[root];
-  for (uint32_t& argument : node.arguments) argument = copy_subtree(from, argument, to);
-  to->nodes.push_back(std::move(node));
-  return static_cast<uint32_t>(to->nodes.size() - 1);
 }
 
 // If the expression moves a time to another zone, returns which of its arguments that time is. The move needs the year.

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/bytes.h"
-#include "base/check.h"
 #include "engine/log/group_payloads.h"
 #include "operators/aggregate/faults.h"
 #include "operators/aggregate/stats/big_number.h"
@@ -72,14 +71,6 @@ Status WeightedState::fold(std::string_view payload) {
     if (entries % kEntriesBetweenSpills == 0) RS_RETURN_IF_ERROR(make_room());
   }
   return make_room();
-}
-
-void WeightedState::snapshot(const Groups& sink) const {
-  for (bool is_done = false; !is_done;) {
-    const StatusOr<bool> step = visit_step(sink);
-    RS_CHECK(step.ok(), "a state that is visited at once is in memory");
-    is_done = *step;
-  }
 }
 
 StatusOr<bool> WeightedState::visit_step(const Groups& sink) const {

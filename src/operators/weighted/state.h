@@ -6,9 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "engine/aggregate.h"
 #include "engine/errors/row_errors.h"
-#include "engine/log/entries.h"
+#include "operators/aggregate/passive_state.h"
 #include "operators/weighted/ordered_store.h"
 
 namespace rs::weighted {
@@ -22,7 +21,7 @@ void put_erasure_entry(Values values, std::string_view key, std::string* payload
 
 void put_errors_entry(const RowErrors& errors, std::string* payload);  // It replaces all errors.
 
-class WeightedState final : public AggregateState {
+class WeightedState final : public aggregate::SteppedState {
  public:
   explicit WeightedState(Scratch* scratch) : rows_(scratch), values_{StateStore(scratch), StateStore(scratch)} {}
 
@@ -33,18 +32,12 @@ class WeightedState final : public AggregateState {
   Status make_room();
 
   Status fold(std::string_view payload) override;
-  void finals(const Lines&) override {}
-  void track_changes(bool) override {}
-  void take_changed(const Lines&) override {}
-  void snapshot(const Groups& sink) const override;
-  StatusOr<bool> snapshot_step(const Groups& sink) override { return visit_step(sink); }
   bool share_with(AggregateState* empty) override;
   size_t keys() const override;
   size_t bytes() const override { return rows_.bytes() + values_[0].bytes() + values_[1].bytes(); }
-  size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
 
  private:
-  StatusOr<bool> visit_step(const Groups& sink) const;
+  StatusOr<bool> visit_step(const Groups& sink) const override;
 
   // A snapshot moves their cursors.
   mutable OrderedStore rows_;

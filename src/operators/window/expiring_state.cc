@@ -160,7 +160,6 @@ class ExpiringOperator final : public stats::EpochOperator {
     return done;
   }
 
-  const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return &state_; }
   Deadline deadline(const TimeProgress&) override { return {state_.next_expiry()}; }
   bool finals_follow_from_state() const override { return false; }

@@ -1,8 +1,8 @@
-#include <bit>
 #include <limits>
 #include <utility>
 
 #include "base/check.h"
+#include "operators/aggregate/payload.h"
 #include "operators/aggregate/stats/group_combiner.h"
 #include "operators/aggregate/stats/row_place.h"
 #include "operators/window/group_merger.h"
@@ -26,13 +26,6 @@ class PlacesOfRows final : public stats::PerGroup<stats::RowPlace, stats::Accumu
   const std::vector<rows::Slot>& slots_;
 };
 
-// Writes the number of significant bytes, and then these from the highest on, so that bytes compare as numbers do.
-void put_comparable(uint64_t number, std::string* out) {
-  const auto bytes = static_cast<int>((std::bit_width(number) + 7) / 8);
-  out->push_back(static_cast<char>(bytes));
-  for (int i = bytes; i-- > 0;) out->push_back(static_cast<char>(number >> (8 * i)));
-}
-
 // Makes each row a group.
 class RowDivider final : public stats::GroupDivider {
  public:
@@ -54,7 +47,7 @@ class RowDivider final : public stats::GroupDivider {
     for (stats::GroupId row = newest_[number]; row != kNoRow; row = older_[row]) {
       const stats::RowPlace& place = places_.of(row);
       order_.clear();
-      for (const uint64_t each : std::span(place).subspan(1)) put_comparable(each, &order_);
+      for (const uint64_t each : std::span(place).subspan(1)) aggregate::put_ordered(each, &order_);
       body_.clear();
       put_string(&body_, order_);
       // The receiver counts entries, so the pieces of a large row are joined again.

@@ -2,7 +2,6 @@
 // are then counted in order, and added to the open window of their key. Logs hold only the rows, so recovery counts
 // them again.
 #include <algorithm>
-#include <utility>
 
 #include "base/check.h"
 #include "base/hash.h"
@@ -272,7 +271,6 @@ class RowWindowOperator final : public stats::EpochOperator {
     return true;
   }
 
-  const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return &state_; }
   bool finals_follow_from_state() const override { return false; }
   int64_t oldest_open_time() const override { return oldest_time_; }

@@ -283,7 +283,6 @@ class WindowOperator final : public stats::EpochOperator {
     return done;
   }
 
-  const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return &state_; }
   bool finals_follow_from_state() const override { return false; }
   Deadline deadline(const TimeProgress& progress) override {

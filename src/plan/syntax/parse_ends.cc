@@ -106,15 +106,10 @@ Status check_not_url(std::string_view scheme, std::string_view path) {
   return io::is_url(path) ? io::check_local_path(scheme, path) : Ok();
 }
 
-std::vector<Setting> all_settings(const SourceConnector& connector) {
+template <class Connector>
+std::vector<Setting> all_settings(const Connector& connector) {
   std::vector<Setting> settings(connector.settings.begin(), connector.settings.end());
-  std::ranges::copy(change_settings(false), std::back_inserter(settings));
-  return settings;
-}
-
-std::vector<Setting> all_settings(const SinkConnector& connector) {
-  std::vector<Setting> settings(connector.settings.begin(), connector.settings.end());
-  std::ranges::copy(change_settings(true), std::back_inserter(settings));
+  std::ranges::copy(change_settings(std::is_same_v<Connector, SinkConnector>), std::back_inserter(settings));
   return settings;
 }
 

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/variants.h"
 #include "engine/log/entries.h"
+#include "operators/aggregate/combiners.h"
 #include "operators/aggregate/stats/group_cache.h"
 #include "operators/aggregate/stats/group_key.h"
 
@@ -20,26 +21,17 @@ constexpr size_t kLongestKeyAndPart = kLongestMadeLineBytes - 2 * PartWriter::kE
 // A larger table would leave the caches of the processor, and the receiver has to look up most of its keys anyway.
 constexpr size_t kMostCombinedGroups = size_t{1} << 16;
 
-class GroupCombiner final : public Combiner, private rows::RowReceiver {
+class GroupCombiner final : public aggregate::ProgramCombiner {
  public:
   GroupCombiner(Grouping grouping, Accumulators accumulators, std::unique_ptr<GroupDivider> divider)
-      : grouping_(std::move(grouping)),
-        runner_(grouping_.program),
+      : ProgramCombiner(grouping.program),
+        grouping_(std::move(grouping)),
         keys_(grouping_.keys, grouping_.null_is_empty),
         accumulators_(std::move(accumulators)),
         divider_(std::move(divider)) {}
 
   void begin(Epoch epoch, const Origin& origin) override {
     next_ = {.epoch = epoch.value, .split = origin.split, .task = origin.task.value, .piece = origin.piece};
-  }
-
-  Status add(const Batch& in, Emitter& to) override {
-    to_ = &to;
-    input_ = in.text;
-    runner_.read_from(in.typed);
-    for (const Run& run : in.runs)
-      RS_RETURN_IF_ERROR(runner_.add(in.text.substr(run.begin, run.end - run.begin), *this));
-    return runner_.flush(*this);
   }
 
   void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) override {
@@ -77,9 +69,6 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
 
  private:
   using Slot = aggregate::Table<GroupId>::Slot;
-
-  Status refuse(std::string_view line, const Status& why) override { return to_->refuse(line, why); }
-  PartitionClock* clock() override { return to_->clock(); }
 
   Status take(const rows::RowBatch& batch) override {
     const rows::Selected selected = grouping_.required ? without_missing(batch, *grouping_.required) : batch.rows;
@@ -159,7 +148,6 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
   }
 
   const Grouping grouping_;
-  rows::Runner runner_;
   KeyBuilder keys_;
   aggregate::Table<GroupId> table_;
   GroupCache cache_;
@@ -171,8 +159,6 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
   size_t last_flush_bytes_ = 0;
 
   // These are valid during add().
-  Emitter* to_ = nullptr;
-  std::string_view input_;
   std::vector<uint32_t> present_;
   std::vector<GroupId> groups_;
   aggregate::StagedKey staged_[kGroupBatch];

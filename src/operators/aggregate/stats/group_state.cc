@@ -1,4 +1,3 @@
-#include <array>
 #include <limits>
 #include <utility>
 
@@ -37,7 +36,6 @@ class GroupOperator final : public EpochOperator {
     if (!done) wake->kind = io::Wake::Kind::kAgain;
     return done;
   }
-  const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return &state_; }
 
  private:

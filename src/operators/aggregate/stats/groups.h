@@ -112,7 +112,8 @@ class EpochOperator : public StatefulOperator {
   explicit EpochOperator(Chain* chain) : chain_(chain) {}
   void chunk(size_t in, Chunk chunk) final;
   void discard() final { open_.clear(); }
-  void seal() final;
+  void seal() override;
+  const std::vector<Chunk>& changes() const override { return closing_; }  // By default, they are logged as they came.
 
  protected:
   // Does nothing once *status is an error.

@@ -1,7 +1,6 @@
 #include "operators/ends/flatten/flatten.h"
 
 #include <algorithm>
-#include <bit>
 #include <unordered_map>
 #include <utility>
 
@@ -14,6 +13,8 @@
 #include "format/table/marks.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
+#include "operators/aggregate/combiners.h"
+#include "operators/aggregate/payload.h"
 #include "operators/aggregate/stats/groups.h"
 #include "operators/ends/flatten/flat_state.h"
 #include "operators/ends/rows/rows.h"
@@ -21,20 +22,13 @@
 namespace rs {
 namespace flatten {
 namespace {
-// Appends the number as its length and its big-endian bytes, which sort as the numbers do.
-void put_ordered(uint64_t number, std::string* out) {
-  const int bytes = (static_cast<int>(std::bit_width(number)) + 7) / 8;
-  out->push_back(static_cast<char>(bytes));
-  for (int i = bytes - 1; i >= 0; --i) out->push_back(static_cast<char>(number >> (8 * i)));
-}
-
 // Sends each record, and each path once in every split. A path is sent again when it first has a value.
-class RecordSender final : public Combiner {
+class RecordSender final : public aggregate::OneTaskSender<Combiner> {
  public:
   void begin(Epoch epoch, const Origin& origin) override {
     origin_.clear();
     for (const uint64_t number : {epoch.value, origin.split, uint64_t{origin.task.value}, uint64_t{origin.piece}})
-      put_ordered(number, &origin_);
+      aggregate::put_ordered(number, &origin_);
     records_ = 0;
     sent_.clear();
   }
@@ -46,13 +40,6 @@ class RecordSender final : public Combiner {
       });
     return status;
   }
-  void flush(const std::vector<uint32_t>&, std::vector<std::string>* payloads) override {
-    RS_CHECK(payloads->size() == 1, "one task holds all records");
-    payloads->front().append(entries_);
-    entries_.clear();
-  }
-  size_t bytes() const override { return entries_.size(); }
-  bool combines() const override { return false; }
 
  private:
   enum class Sent : uint8_t { kNothing, kAsNull, kWithValue };
@@ -85,18 +72,18 @@ class RecordSender final : public Combiner {
   }
 
   void send(std::string_view record) {
-    put_ordered(records_, &position_.assign(origin_));
+    aggregate::put_ordered(records_, &position_.assign(origin_));
     put_record_entry(position_, record, &entries_);
     for (size_t i = 0; i < news_.size(); ++i) {
       const auto [known, sent] = news_[i];
       std::string position = position_;
-      put_ordered(i, &position);
+      aggregate::put_ordered(i, &position);
       put_path_entry(position, sent == Sent::kWithValue, known->first, &entries_);
       known->second.sent = std::max(known->second.sent, sent);
     }
   }
 
-  std::string origin_, position_, path_, entries_;
+  std::string origin_, position_, path_;
   uint64_t records_ = 0;
   Paths sent_;
   std::vector<std::pair<Paths::value_type*, Sent>> news_;  // Of the present record.
@@ -127,7 +114,6 @@ class FlattenOperator final : public stats::EpochOperator, private Emitter {
     if (!done) wake->kind = io::Wake::Kind::kAgain;
     return done;
   }
-  const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return &state_; }
 
  private:

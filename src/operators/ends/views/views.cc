@@ -10,12 +10,12 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "engine/errors/row_errors.h"
-#include "engine/log/entries.h"
 #include "engine/spill/scratch.h"
 #include "engine/task/stateful_operator.h"
 #include "format/text/scan.h"
 #include "io/memory_sorted_file.h"
 #include "operators/aggregate/faults.h"
+#include "operators/aggregate/passive_state.h"
 #include "operators/weighted/net_changes.h"
 #include "views/writer.h"
 
@@ -68,7 +68,7 @@ uint64_t replacements_of(const std::vector<views::Definition>& views) {
   return sum;
 }
 
-class ViewsState final : public AggregateState {
+class ViewsState final : public aggregate::PassiveState {
  public:
   ViewsState(const KeptViews& kept, const Scratch* scratch) : views_(kept.views), errors_(kept.views.size()) {
     StatusOr<std::unique_ptr<io::SortedFile>> file = io::MemorySortedFiles::create_private();
@@ -127,11 +127,7 @@ class ViewsState final : public AggregateState {
     return static_cast<size_t>(std::accumulate(rows.begin(), rows.end(), int64_t{0}));
   }
   size_t bytes() const override { return 0; }
-  size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
 
-  void finals(const Lines&) override {}
-  void track_changes(bool) override {}
-  void take_changed(const Lines&) override {}
   void snapshot(const Groups&) const override { RS_CHECK(false, "the snapshot of views is taken in steps"); }
 
  private:

@@ -9,10 +9,10 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
-#include "engine/log/entries.h"
-#include "engine/task/stateful_operator.h"
 #include "format/text/scan.h"
 #include "operators/aggregate/faults.h"
+#include "operators/aggregate/passive_state.h"
+#include "operators/aggregate/stats/groups.h"
 #include "operators/join/epoch_output.h"
 #include "operators/join/row_sender.h"
 #include "rows/program/lookup_table.h"
@@ -47,7 +47,7 @@ class KeySender final : public joins::RowSender {
 
 // The rows of the last version that was used. It is logged in pieces, the first of which replaces the version before.
 // A piece names the first version of its plan, so that an update which takes another table ignores the old pieces.
-class CurrentVersion final : public AggregateState {
+class CurrentVersion final : public aggregate::PassiveState {
  public:
   explicit CurrentVersion(const ReloadingLookupSpec& spec)
       : first_(spec.first), origin_(hash64(encode_lookup_table(spec.first))) {}
@@ -80,12 +80,8 @@ class CurrentVersion final : public AggregateState {
       sink(key_group(hash64("")), entry);
     }
   }
-  void finals(const Lines&) override {}
-  void track_changes(bool) override {}
-  void take_changed(const Lines&) override {}
   size_t keys() const override { return later_ ? 1 : 0; }
   size_t bytes() const override { return later_ ? later_->size() : 0; }
-  size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
 
  private:
   const LookupTable& first_;
@@ -127,24 +123,19 @@ class VersionIndex {
 };
 
 // The emitted rows are logged, and a committed epoch is never computed again (E4). No replay therefore reads the table.
-class LookupOperator final : public StatefulOperator {
+class LookupOperator final : public stats::EpochOperator {
  public:
   LookupOperator(const ReloadingLookupSpec& spec, std::unique_ptr<TableWatch> watch, Chain* chain)
-      : spec_(spec), watch_(std::move(watch)), version_(spec), out_(chain) {
+      : EpochOperator(chain), spec_(spec), watch_(std::move(watch)), version_(spec), out_(chain) {
     RS_CHECK(spec.positions.size() == spec.first.columns.size(), "each column of the table has a position");
     for (size_t column = 0; column < spec.positions.size(); ++column)
       if (spec.positions[column] != kUnusedLookupColumn) places_.emplace_back(spec.positions[column], column);
     std::ranges::sort(places_);
   }
 
-  void chunk(size_t, Chunk chunk) override {
-    RS_CHECK(chunk.kind == PayloadKind::kEntries, "a combiner has made the chunk");
-    open_.push_back(std::move(chunk));
-  }
-  void discard() override { open_.clear(); }
   void seal() override {
     RS_CHECK(closing_.empty(), "one epoch at a time");
-    closing_ = std::exchange(open_, {});
+    EpochOperator::seal();
     sort_by_split(&closing_);
     out_.clear_changes();
   }
@@ -227,7 +218,6 @@ class LookupOperator final : public StatefulOperator {
   std::optional<VersionIndex> index_;
   std::optional<std::string> next_;  // A newer version. Only run() may change the state.
   joins::EpochOutput out_;
-  std::vector<Chunk> open_, closing_;
   size_t done_ = 0;  // Of closing_.
 };
 

@@ -13,8 +13,8 @@
 #include "base/hash.h"
 #include "engine/task/chunk_router.h"
 #include "engine/task/stateful_operator.h"
+#include "operators/aggregate/combiners.h"
 #include "operators/aggregate/faults.h"
-#include "rows/program/runner.h"
 
 namespace rs {
 namespace limiting {
@@ -24,25 +24,11 @@ constexpr size_t kLongestRowBytes = kLongestMadeLineBytes - kKeyRoom;
 
 // Writes one entry for each row. Only the first `end` rows of a split can be among the first `end` of all splits, so
 // the others are not sent. The program still runs on them, because its refusals must not depend on batches (E3).
-class LimitSender final : public Combiner, private rows::RowReceiver {
+class LimitSender final : public aggregate::OneTaskSender<aggregate::ProgramCombiner> {
  public:
-  explicit LimitSender(const LimitSpec& spec) : spec_(spec), runner_(spec.program) {}
+  explicit LimitSender(const LimitSpec& spec) : OneTaskSender(spec.program), spec_(spec) {}
 
   void begin(Epoch, const Origin&) override { sent_ = 0; }
-  Status add(const Batch& in, Emitter& to) override {
-    to_ = &to;
-    runner_.read_from(in.typed);
-    for (const Run& run : in.runs)
-      RS_RETURN_IF_ERROR(runner_.add(in.text.substr(run.begin, run.end - run.begin), *this));
-    return runner_.flush(*this);
-  }
-  void flush(const std::vector<uint32_t>&, std::vector<std::string>* payloads) override {
-    RS_CHECK(payloads->size() == 1, "one task counts all rows");
-    payloads->front().append(entries_);
-    entries_.clear();
-  }
-  size_t bytes() const override { return entries_.size(); }
-  bool combines() const override { return false; }  // The origin of a chunk is then that of all its rows.
 
  private:
   Status take(const rows::RowBatch& batch) override {
@@ -56,14 +42,9 @@ class LimitSender final : public Combiner, private rows::RowReceiver {
     }
     return Ok();
   }
-  Status refuse(std::string_view line, const Status& why) override { return to_->refuse(line, why); }
-  PartitionClock* clock() override { return to_->clock(); }
 
   const LimitSpec& spec_;
-  rows::Runner runner_;
-  std::string entries_;
   uint64_t sent_ = 0;
-  Emitter* to_ = nullptr;  // It is valid during add().
 };
 
 std::string count_entry(uint64_t count) {

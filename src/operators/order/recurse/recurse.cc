@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <deque>
-#include <numeric>
 #include <string>
 #include <utility>
 
@@ -124,7 +123,6 @@ class RecurseOperator final : public stats::EpochOperator {
     return is_done;
   }
 
-  const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return input_.get(); }
   bool finals_follow_from_state() const override { return false; }
 

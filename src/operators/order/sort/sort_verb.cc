@@ -7,9 +7,9 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "operators/aggregate/combiners.h"
 #include "operators/aggregate/stats/groups.h"
 #include "operators/order/sort/sorted_rows.h"
-#include "rows/program/runner.h"
 #include "rows/value/convert.h"
 
 namespace rs {
@@ -19,24 +19,9 @@ namespace {
 constexpr size_t kLongestKeyBytes = kLongestMadeLineBytes - kKeyRoom;
 
 // Writes one entry for each row (sorted_rows.h), in the order of the input.
-class SortSender final : public Combiner, private rows::RowReceiver {
+class SortSender final : public aggregate::OneTaskSender<aggregate::ProgramCombiner> {
  public:
-  explicit SortSender(const SortSpec& spec) : spec_(spec), runner_(spec.program) {}
-
-  Status add(const Batch& in, Emitter& to) override {
-    to_ = &to;
-    runner_.read_from(in.typed);
-    for (const Run& run : in.runs)
-      RS_RETURN_IF_ERROR(runner_.add(in.text.substr(run.begin, run.end - run.begin), *this));
-    return runner_.flush(*this);
-  }
-  void flush(const std::vector<uint32_t>&, std::vector<std::string>* payloads) override {
-    RS_CHECK(payloads->size() == 1, "one task sorts all rows");
-    payloads->front().append(entries_);
-    entries_.clear();
-  }
-  size_t bytes() const override { return entries_.size(); }
-  bool combines() const override { return false; }
+  explicit SortSender(const SortSpec& spec) : OneTaskSender(spec.program), spec_(spec) {}
 
  private:
   Status take(const rows::RowBatch& batch) override {
@@ -54,13 +39,9 @@ class SortSender final : public Combiner, private rows::RowReceiver {
     }
     return Ok();
   }
-  Status refuse(std::string_view line, const Status& why) override { return to_->refuse(line, why); }
-  PartitionClock* clock() override { return to_->clock(); }
 
   const SortSpec& spec_;
-  rows::Runner runner_;
-  std::string entries_, order_;
-  Emitter* to_ = nullptr;  // It is valid during add().
+  std::string order_;
 };
 
 // The entries are logged as they came. The result follows from them, so it is not logged.
@@ -80,7 +61,6 @@ class SortOperator final : public stats::EpochOperator {
     if (!done) wake->kind = io::Wake::Kind::kAgain;
     return done;
   }
-  const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return rows_.get(); }
 
  private:
