@@ -173,6 +173,8 @@ TEST(JobChange, RowStateKeepsItsMeaning) {
            {"parse json | select a,b | dedup", "parse json | select b,a | dedup"},
            {"parse json | select a,b | dedup", "parse json | select a,b | set c = 1 | dedup"},
            {"parse json | select a,b | distinct", "parse json | select a,b | set c = 1 | distinct"},
+           {"parse json | select t,a,b | window 1m on t | distinct",
+            "parse json | select t,b,a | window 1m on t | distinct"},
            {"parse csv a,b | dedup a keep=last", "parse csv b,a | dedup a keep=last"},
            {"parse json | sort a", "parse json | sort a desc"},
            {"grep a", "grep a | sort"}})

@@ -144,7 +144,8 @@ void TimedSpec::list_slots(SlotList& f) const {
 
 VerbFacts TimedSpec::facts() const {
   const bool expires = timing.kind == Timing::Kind::kExpiry;
-  return {.expiry_micros = expires ? timing.span_micros : 0,
+  return {.holds_rows = !std::holds_alternative<StatsSpec>(inner),
+          .expiry_micros = expires ? timing.span_micros : 0,
           .unrepeatable = time || expires ? nullptr : kInProcessingTime,
           .emits_early = emits_early,
           .aggregates = std::get_if<StatsSpec>(&inner),
