@@ -1364,7 +1364,7 @@ components:
             branch_outputs: { type: array, items: { type: string }, description: "the sinks of its branches. After 512 bytes the list ends with `...`" }
             scripts: { type: array, items: { type: string }, description: "the scripts that its programs name, cut in the same way" }
             inferred_time: { type: string, description: "the ORDER BY of a window function that is taken for event time" }
-        plan_file: { type: string, description: "the name in HyDFS of the plan that runs, if an update has replaced the first" }
+        plan_file: { type: string, description: "the name in HyDFS of the plan that runs or can be resumed, if it has replaced the first" }
         changing: { type: boolean, description: "present while an update or a rescale has not taken effect yet" }
         partial: { type: boolean, description: "whether a finite job was drained before the end of its input" }
         submitted_by: { type: string, description: "the token that submitted the job, if one did" }

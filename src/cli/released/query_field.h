@@ -4,6 +4,9 @@
 #include "plan/job.h"
 
 namespace rs {
+// True if a cluster whose new jobs get this revision has such a node.
+inline bool takes_only_text(uint32_t revision) { return revision <= kRevision050; }
+
 // Adds the field `query` if the job was compiled from SQL. A request that a still earlier node refuses is repeated
 // without it.
 void add_query_field(const JobSpec& job, Json* body);

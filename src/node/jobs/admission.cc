@@ -23,8 +23,7 @@ constexpr size_t kMostRequestIdBytes = 128;
 // Uploaded inputs get random names, so a job is recognized by what was typed. `known` is a record or its update.
 template <class Known>
 bool is_same_job(const Known& known, const JobSpec& typed, uint64_t digest) {
-  if (!known.facts) return matches_recorded_text(known.text, typed);
-  return known.facts->digest == digest || (known.text.size() < kMostRecordText && known.text == typed.text);
+  return known.facts ? known.facts->digest == digest : matches_recorded_text(known.text, typed);
 }
 
 Status name_taken(const JobRecord& record, const JobRequest& request, const std::string& typed) {

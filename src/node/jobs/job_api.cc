@@ -40,10 +40,11 @@ class Operation final : public JobOperation {
     for (JobInfo& job : (**answer_)->jobs) {
       if (const auto name = names.find(job.id); name != names.end()) job.name = name->second;
       if (const KnownJob* known = host_.jobs().find(job.id)) {
-        job.submitted_by = known->record.submitted_by;
-        job.sql = known->record.sql;
-        job.facts = known->record.facts;
-        if (known->record.layout > 1 && !has_ended(known->record.state)) job.plan_file = spec_name(known->record);
+        const JobRecord& record = known->record;
+        job.submitted_by = record.submitted_by;
+        job.sql = record.sql;
+        job.facts = record.facts;
+ if ((record.layout > 1 || record.first_spec_amended) && (!has_ended(record.state) || is_resumable(record))) job.plan_file = spec_name(record);
       }
     }
     return *answer_;

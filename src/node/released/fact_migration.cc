@@ -1,6 +1,7 @@
 #include "node/released/fact_migration.h"
 
 #include <functional>
+#include <algorithm>
 
 #include "base/time.h"
 #include "control/job_life.h"
@@ -13,7 +14,8 @@ void FactMigration::step() {
   const int64_t now_ns = host_.deps().clock.now_ns();
   if (now_ns < due_ns_) return;
   due_ns_ = now_ns + kRoundNs;
-  if (host_.cluster_level() < kLevel060) return;
+  // Lost nodes count too, because one that returns with an earlier release must still know these jobs.
+  if (std::ranges::any_of(host_.nodes(), [](const ClusterNode& node) { return node.level < kLevel060; })) return;
   for (const auto& [id, known] : host_.jobs().all()) {
     const JobRecord& record = known.record;
     const bool has_plan = !has_ended(record.state) || is_resumable(record);

@@ -11,6 +11,16 @@
 
 namespace rs {
 namespace {
+// The planner reports the mistakes of a verb that takes columns, and relies on the parser for the others.
+bool is_sound_verb(const StageSpec& stage) {
+  const VerbDescriptor* const verb = find_verb(stage.argv[0]);
+  if (verb == nullptr || verb->type == VerbType::kAlso || stage.framed || stage.rows) return false;
+  if (stage.as_typed || stage.link != StageSpec::Link::kNone) return verb->reads_text && !stage.stands_in;
+  if (verb->takes_columns() && !stage.stands_in) return true;
+  const StatusOr<ParsedVerb> parsed = parse_verb(stage.argv);
+  return parsed.ok() && std::holds_alternative<StandIn>(*parsed) == stage.stands_in;
+}
+
 bool is_sound_stage(const StageSpec& stage) {
   using Link = StageSpec::Link;
   const std::optional<VerbType> type = stage.type();
@@ -20,11 +30,9 @@ bool is_sound_stage(const StageSpec& stage) {
                                                : Link::kNone;
   const bool has_sound_tasks =
       stage.parallel_most == 0 || (stage.parallel > 0 && stage.parallel <= stage.parallel_most);
-  const bool has_sound_kind = stage.kind == StageSpec::Kind::kProgram
-                                  ? !stage.stands_in && (stage.framed || !stage.rows)
-                                  : type.has_value() && type != VerbType::kAlso && !stage.framed && !stage.rows &&
-                                        (!stage.stands_in || find_verb(stage.argv[0])->parse != nullptr);
-  return has_sound_kind && stage.link == link && has_sound_tasks &&
+  const bool has_sound_kind = stage.kind == StageSpec::Kind::kVerb ? is_sound_verb(stage)
+                                 : !stage.stands_in && !stage.as_typed && (stage.framed || !stage.rows);
+return has_sound_kind && stage.link == link && has_sound_tasks &&
          std::max(stage.parallel, stage.parallel_most) <= kMaxParallel;
 }
 

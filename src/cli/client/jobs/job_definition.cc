@@ -5,7 +5,6 @@
 
 #include "absl/strings/escaping.h"
 #include "api/routes.h"
-#include "base/released/revision.h"
 #include "cli/client/jobs/job_revision.h"
 #include "cli/released/query_field.h"
 #include "control/released/recorded_text.h"
@@ -20,7 +19,7 @@ void add_job_fields(const JobSpec& job, const JobSpec& typed, ApiClient* client,
   if (typed.text != job.text) definitions["typed_definition"] = absl::Base64Escape(encode_definition(typed));
   // A quarter of the request is left for its files and variables.
   const bool fits = dumped(*body).size() + dumped(definitions).size() <= kJobRequestBytes / 4 * 3;
-  if (fits && revision_of_new_jobs(client) > kRevision050)
+  if (fits && !takes_only_text(revision_of_new_jobs(client)))
     body->update(definitions);
   else
     add_query_field(job, body);

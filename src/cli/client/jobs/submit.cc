@@ -137,6 +137,8 @@ class Submission {
     if (compiled_.explains) return Ok();
     if (query_) RS_RETURN_IF_ERROR(take_compiled_job(compiled_, command_, console_, client_, &definition));
     job_ = std::move(definition.job);
+    if (const Snapshot* old = command_.snapshot.get(); old != nullptr && old->job.definition && old->text == job_.text)
+      inherit_query(*old->job.definition, &job_);  // Its stages get their operands.
     typed_ = definition.typed;
     line_ = definition.line;
     if (!command_.format.empty())
