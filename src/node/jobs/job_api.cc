@@ -44,7 +44,8 @@ class Operation final : public JobOperation {
         job.submitted_by = record.submitted_by;
         job.sql = record.sql;
         job.facts = record.facts;
- if ((record.layout > 1 || record.first_spec_amended) && (!has_ended(record.state) || is_resumable(record))) job.plan_file = spec_name(record);
+        if ((record.layout > 1 || record.first_spec_amended) && (!has_ended(record.state) || is_resumable(record)))
+          job.plan_file = spec_name(record);
       }
     }
     return *answer_;

@@ -1,7 +1,7 @@
 #include "node/released/fact_migration.h"
 
-#include <functional>
 #include <algorithm>
+#include <functional>
 
 #include "base/time.h"
 #include "control/job_life.h"

@@ -30,9 +30,10 @@ bool is_sound_stage(const StageSpec& stage) {
                                                : Link::kNone;
   const bool has_sound_tasks =
       stage.parallel_most == 0 || (stage.parallel > 0 && stage.parallel <= stage.parallel_most);
-  const bool has_sound_kind = stage.kind == StageSpec::Kind::kVerb ? is_sound_verb(stage)
-                                 : !stage.stands_in && !stage.as_typed && (stage.framed || !stage.rows);
-return has_sound_kind && stage.link == link && has_sound_tasks &&
+  const bool has_sound_kind = stage.kind == StageSpec::Kind::kVerb
+                                  ? is_sound_verb(stage)
+                                  : !stage.stands_in && !stage.as_typed && (stage.framed || !stage.rows);
+  return has_sound_kind && stage.link == link && has_sound_tasks &&
          std::max(stage.parallel, stage.parallel_most) <= kMaxParallel;
 }
 
