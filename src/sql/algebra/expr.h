@@ -22,6 +22,7 @@ inline const DataType kAny{}, kNull{TypeKind::kNull}, kBoolean{TypeKind::kBoolea
     kDate{TypeKind::kDate}, kTimestamp{TypeKind::kTimestamp}, kTimestampUtc{TypeKind::kTimestampUtc},
     kInterval{TypeKind::kInterval}, kDuration{TypeKind::kDuration}, kBlob{TypeKind::kBlob};
 }  // namespace types
+inline bool is_dated(const DataType& type) { return type.is_timestamp() || type.kind == TypeKind::kDate; }
 
 // An index into PlanBuilder::columns. Within one relation, no two columns have the same.
 using ColumnId = uint32_t;

@@ -16,11 +16,11 @@ bool is_mergeable(const Call& call) {
   if (call.is_distinct || !call.order.empty()) return false;
   if (call.function == "count") return true;
   if (call.arguments.size() != 1 || !call.arguments[0].type.is_final()) return false;
-  if (call.function == "min" || call.function == "max") return true;
+  if (call.is_extreme()) return true;
   const DataType& type = call.arguments[0].type;
   const bool is_exact = (type.is_integer() && type.kind != TypeKind::kInt128) ||
                         (type.kind == TypeKind::kDecimal && !type.is_numeric() && type.scale <= kMostScale);
-  return is_exact && (call.function == "sum" || call.function == "avg");
+  return is_exact && call.adds_values();
 }
 
 class SetMerger {
@@ -44,9 +44,8 @@ class SetMerger {
   GroupedSet from_groups(const GroupedSet& finer, const std::set<size_t>& set) {
     auto partial = finer.results.begin();
     for (const Call& call : calls_) {
-      const bool is_extreme = call.function == "min" || call.function == "max";
       for (const auto end = partial + (call.function == "avg" ? 2 : 1); partial != end; ++partial)
-        add_call(is_extreme ? call.function : "sum", {*partial}, partial->type);
+        add_call(call.is_extreme() ? call.function : "sum", {*partial}, partial->type);
     }
     return take_aggregate(finer.relation, set, [&finer](size_t index) { return finer.keys.at(index); });
   }

@@ -109,6 +109,10 @@ struct Call {
   std::vector<Expr> filter = {};
   bool ignores_nulls = false;
   std::optional<Frame> frame = {};
+
+  bool is_extreme() const { return function == "min" || function == "max"; }
+  bool adds_values() const { return function == "sum" || function == "avg"; }
+  bool picks_by_order() const { return function == "first" || function == "last"; }
 };
 
 struct TimeWindow {

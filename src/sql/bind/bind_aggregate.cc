@@ -78,7 +78,7 @@ bool counts_from_top(const Call& call, const rows::CallClauses& clauses, const R
 bool ranks_values(const Call& call) {
   const std::string& name = call.function;
   if (name == "mode" || name == "histogram") return true;
-  const size_t usual = name == "min" || name == "max" ? 1 : name.starts_with("arg_") ? 2 : SIZE_MAX;
+  const size_t usual = call.is_extreme() ? 1 : name.starts_with("arg_") ? 2 : SIZE_MAX;
   return call.arguments.size() > usual && call.arguments.size() == usual + 1 && integer_of(call.arguments.back());
 }
 
@@ -148,7 +148,7 @@ Expr mean_time(Call sum, const DataType& type, const std::function<Expr(Call)>& 
 }
 }  // namespace
 
-bool is_window_call(const Syntax& tree) { return tree.kind == Syntax::Kind::kCall && tree.text == rows::kOverCall; }
+bool is_window_call(const Syntax& tree) { return is_call_of(tree, rows::kOverCall); }
 
 bool is_aggregate_call(const Syntax& tree) {
   if (tree.kind != Syntax::Kind::kCall || is_window_call(tree)) return false;
@@ -164,13 +164,13 @@ DataType aggregate_type(const Call& call, uint32_t at, PlanBuilder* builder) {
   const bool has_limit = call.arguments.size() == size_t{2} + takes_two && (name == "list" || name == "string_agg");
   if (call.arguments.size() != size_t{1} + takes_two && !has_limit && !(name == "count" && call.arguments.empty())) {
     builder->fail(at, "`" + name + (takes_two ? "` takes two arguments" : "` takes one argument"),
-                  name == "min" || name == "max" ? "for the values of one row, use least() or greatest()" : "");
+                  call.is_extreme() ? "for the values of one row, use least() or greatest()" : "");
     return types::kAny;
   }
   if (!builder->rules->has_column_types) return released::aggregate_type(name, call.arguments);
   std::vector<DataType> arguments;
   for (const Expr& argument : call.arguments) arguments.push_back(argument.type);
-  const bool adds_times = (name == "sum" || name == "avg") && arguments[0].kind == TypeKind::kTime;
+  const bool adds_times = call.adds_values() && arguments[0].kind == TypeKind::kTime;
   if (adds_times && builder->rules->samples_times_of_day) arguments[0].kind = TypeKind::kDuration;
   DataType type = aggregate_result_type(name, arguments);
   const bool is_exact =
@@ -190,15 +190,13 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
   const bool counts_rows =
       call.function == "count" && function.arguments.size() == 1 && function.arguments[0].kind == Syntax::Kind::kStar;
   for (const Syntax& argument : function.arguments) {
-    const bool is_row = argument.kind == Syntax::Kind::kCall && argument.text == "row";
-    if (is_row && call.function == "count" && call.is_distinct) {
+    if (is_call_of(argument, "row") && call.function == "count" && call.is_distinct) {
       std::vector<Expr> values;
       for (const Syntax& member : argument.arguments) values.push_back(value(member, block));
       call.arguments.push_back(builder_.keys().row_key(std::move(values)));
     } else if (!counts_rows) {
-      const bool adds_lengths = call.function == "sum" || call.function == "avg";
       const Expr given = value(argument, block);
-      call.arguments.push_back(adds_lengths ? given : with_calendar_days(given, &builder_));
+      call.arguments.push_back(call.adds_values() ? given : with_calendar_days(given, &builder_));
     }
   }
   call.order = order_of(clauses.argument_order, block, call.is_distinct);
@@ -221,18 +219,18 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
   if (tests_values) call.arguments[0] = test_expr("cast_boolean", {call.arguments[0]});
   if (call.function == "sum" && call.arguments[0].has_type(TypeKind::kBoolean))
     call.arguments[0] = call_expr("cast_integer", types::kBigint, {call.arguments[0]});
-  if ((call.function == "sum" || call.function == "avg") && call.arguments[0].has_type(TypeKind::kFloat))
+  if (call.adds_values() && call.arguments[0].has_type(TypeKind::kFloat))
     call.arguments[0] = recast(call.arguments[0], types::kDouble, builder_);
   if (call.function == "string_agg") call.arguments[0] = recast(call.arguments[0], types::kText, builder_);
   // Months differ in length, so these refuse an interval that has some.
-  if ((call.function == "sum" || call.function == "avg") && call.arguments[0].has_type(TypeKind::kInterval))
+  if (call.adds_values() && call.arguments[0].has_type(TypeKind::kInterval))
     call.arguments[0] =
         call_expr("cast_duration", types::kDuration, {call_expr("cast_text", types::kText, {call.arguments[0]})});
   if (call.function == "list" || call.function == "string_agg")
     call.arguments[0] = builder_.keys().missing_as_null(call.arguments[0]);
   if (call.function == "approx_distinct" && builder_.rules->has_column_types)
     call.arguments[0] = builder_.keys().group_key(call.arguments[0]);
-  if (call.function == "min" || call.function == "max" || call.function.starts_with("arg_")) {
+  if (call.is_extreme() || call.function.starts_with("arg_")) {
     const size_t place = std::min<size_t>(call.function.starts_with("arg_") ? 1 : 0, call.arguments.size() - 1);
     call.arguments[place] = ordered_value(call.arguments[place]);
     call.is_distinct &= call.arguments.size() > place + 1;
@@ -296,7 +294,7 @@ Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block*
 
 Expr keeping_nulls(Call call, const std::function<Expr(Call)>& add, uint32_t at, PlanBuilder* builder) {
   const bool keeps_nulls = !std::exchange(call.ignores_nulls, false) && builder->rules->aggregates_keep_nulls;
-  if (keeps_nulls && (call.function == "first" || call.function == "last")) {
+  if (keeps_nulls && call.picks_by_order()) {
     call.is_distinct = false;
     Call has_value = call;
     has_value.arguments = {is_not_null(call.arguments[0])};
@@ -434,7 +432,7 @@ Expr Binder::ordered_call(Call call, const DataType& type, std::vector<Call>* ca
     if (call.is_distinct && key.value != builder_.keys().collated(value))
       builder_.fail(key.value.at, "with DISTINCT, an aggregate can only be ordered by its argument", "");
   const Expr entry = sort_entry(call.is_distinct ? builder_.keys().group_key(value) : value, call.order);
-  if (call.function == "first" || call.function == "last")
+  if (call.picks_by_order())
     return add_call({.function = call.function == "first" ? "arg_min" : "arg_max",
                      .arguments = {value, entry_text(entry, builder_)},
                      .filter = call.filter,

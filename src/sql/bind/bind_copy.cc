@@ -85,7 +85,7 @@ class CopyTranslation {
     Expr value = column.value;
     if (std::ranges::count(partition_columns_, column.name()) > 0) return value;
     const std::optional<std::string>& format = value.type.is_timestamp() ? time_format_ : date_format_;
-    if (format && (value.type.is_timestamp() || value.has_type(TypeKind::kDate)))
+    if (format && is_dated(value.type))
       value = bind_function("strftime", {std::move(value), text_expr(*format)}, copy_.text.at, &builder_);
     if (!null_text_) return value;
     if (value.has_type(TypeKind::kBlob)) value.type = types::kText;  // It is written in Base64.

@@ -37,8 +37,7 @@ constexpr WindowFunction kWindowFunctions[] = {{"row_number", 0, 0, TypeKind::kI
 DataType window_type(Call* call, uint32_t at, PlanBuilder* builder) {
   const auto* found = std::ranges::find(kWindowFunctions, std::string_view(call->function), &WindowFunction::name);
   if (found == std::end(kWindowFunctions)) {
-    const bool has_number = (call->function == "min" || call->function == "max") && call->arguments.size() == 2 &&
-                            integer_of(call->arguments[1]);
+    const bool has_number = call->is_extreme() && call->arguments.size() == 2 && integer_of(call->arguments[1]);
     if (rows::is_aggregate_name(call->function) && !has_number) return aggregate_type(*call, at, builder);
     if (call->function == "mode" || call->function == "mad" || call->function == "histogram" || has_number)
       builder->fail(at, "`" + call->function + (has_number ? "(x, n)" : "") + "` is not supported as a window function",

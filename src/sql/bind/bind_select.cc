@@ -15,7 +15,7 @@
 
 namespace rs::sql {
 namespace {
-bool is_subquery_node(const Syntax& tree) { return tree.kind == Syntax::Kind::kCall && tree.text == kSubqueryCall; }
+bool is_subquery_node(const Syntax& tree) { return is_call_of(tree, kSubqueryCall); }
 
 void add_terms(const Syntax& condition, std::vector<const Syntax*>* terms) {
   if (condition.kind != Syntax::Kind::kAnd) return terms->push_back(&condition);

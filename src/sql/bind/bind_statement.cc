@@ -188,7 +188,7 @@ Table Binder::declared_table(const Statement& statement) {
       table.columns, [&name = name](const NamedColumn& each) { return same_name(each.name(), name.text); });
   for (const NamedColumn& each : table.columns)
     builder_.facts(each.value.column).is_beside_watermark = !same_name(each.name(), name.text);
-  const bool subtracts = formula.kind == Syntax::Kind::kCall && formula.text == "-";
+  const bool subtracts = is_call_of(formula, "-");
   const std::optional<int64_t> delay = subtracts ? constant_micros(constant(formula.arguments[1])) : 0;
   if (column == table.columns.end() || delay.value_or(-1) < 0 ||
       !same_name((subtracts ? formula.arguments[0] : formula).text, name.text))

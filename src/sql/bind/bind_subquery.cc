@@ -13,7 +13,7 @@
 namespace rs::sql {
 namespace {
 bool calls_function(const Syntax& tree, std::string_view name, size_t arguments) {
-  return tree.kind == Syntax::Kind::kCall && tree.text == name && tree.arguments.size() == arguments;
+  return is_call_of(tree, name) && tree.arguments.size() == arguments;
 }
 
 std::vector<Expr> values_of(const Table& table) {

@@ -203,7 +203,7 @@ std::vector<Expr> Binder::time_window(const TableReference& function, Block* blo
 }
 
 std::string Binder::window_length(const Syntax& length, int64_t* micros) {
-  if (length.kind == Syntax::Kind::kCall && length.text == rows::kMonthsCall) {
+  if (is_call_of(length, rows::kMonthsCall)) {
     const Expr product = constant(length.arguments.at(0));
     const std::optional<int64_t> count = product.is_call("*") ? integer_of(product.arguments[0]) : std::nullopt;
     if (count && *count > 0 && *count <= 120) return absl::StrCat(*count * *integer_of(product.arguments[1]), "mo");

@@ -22,10 +22,6 @@ constexpr std::string_view kBytewiseCalls[] = {
 
 bool is_blob(const Expr& value) { return value.has_type(TypeKind::kBlob); }
 
-bool contains_blob(const DataType& type) {
-  return type.kind == TypeKind::kBlob || std::ranges::any_of(type.children, contains_blob);
-}
-
 // Returns the first type with a blob for each text in whose place the second has one.
 DataType with_blobs_of(DataType type, const DataType& other) {
   if (type.kind == TypeKind::kText && other.kind == TypeKind::kBlob) return types::kBlob.named(type.name);
@@ -78,6 +74,10 @@ Expr as_raw_text(Expr text) {
 }
 
 }  // namespace
+
+bool contains_blob(const DataType& type) {
+  return type.kind == TypeKind::kBlob || std::ranges::any_of(type.children, contains_blob);
+}
 
 bool is_raw_text(const Expr& value) {
   return value.has_type(TypeKind::kText) && value.type.is_final() &&

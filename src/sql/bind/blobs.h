@@ -7,6 +7,7 @@
 #include "sql/algebra/plan_builder.h"
 
 namespace rs::sql {
+bool contains_blob(const DataType& type);
 // True for the results of unhex(), from_base64(), encode() and decode(), whose types have another spelling than other
 // texts. A cast to BLOB takes their bytes as they are, and reads no escapes.
 bool is_raw_text(const Expr& value);

@@ -20,8 +20,6 @@ namespace {
 // What a cast does with a value that does not fit.
 enum class CastKind : uint8_t { kRefusing, kTrying, kConstraint };
 
-bool is_dated(const DataType& type) { return type.is_timestamp() || type.kind == TypeKind::kDate; }
-
 // Returns the T of the function cast_T if that of the verbs does all that is needed, and otherwise nothing.
 std::string cast_of_verbs(const Expr& value, const DataType& target) {
   using enum DataType::Kind;

@@ -31,6 +31,7 @@
 #include "rows/expr/printer.h"
 #include "rows/program/lookup_table.h"
 #include "rows/value/convert.h"
+#include "sql/bind/blobs.h"
 #include "sql/released/untyped_functions.h"
 
 namespace rs::sql {
@@ -224,8 +225,7 @@ void describe_columns(const JobSpec& job, const LogicalPlan& plan, bool was_sort
 DataType with_spelling(DataType type, const Rules& rules) {
   for (DataType& child : type.children) child = with_spelling(std::move(child), rules);
   if (type.is_timestamp() || type.is_time_of_day()) type.spelling = DataType::Spelling::kOfSource;
-  const bool is_time = type.is_timestamp() || type.kind == TypeKind::kDate ||
-                       (type.kind == TypeKind::kTime && rules.samples_times_of_day);
+  const bool is_time = is_dated(type) || (type.kind == TypeKind::kTime && rules.samples_times_of_day);
   if ((type.is_inferred && (type.is_number() || is_time)) || type.is_nested())
     type.spelling = DataType::Spelling::kVarious;
   return type;
@@ -280,10 +280,6 @@ void describe_parsed_types(const JobSpec& job, const Edge& edge, const Rules& ru
       source->columns.children.push_back(with_spelling(column.type.named(column.name), rules));
 }
 
-bool holds_blobs(const DataType& type) {
-  return type.kind == TypeKind::kBlob || std::ranges::any_of(type.children, holds_blobs);
-}
-
 // An edge does not list the members of records, so this asks the planner what a further `select` would give.
 std::vector<Edge::Column> members_beside_blobs(JobSpec job, const Source& source) {
   std::set<std::string> names;
@@ -291,7 +287,7 @@ std::vector<Edge::Column> members_beside_blobs(JobSpec job, const Source& source
     const std::optional<SourceTable>& table = job.source_of(input).table;
     const DataType columns = parse_schema(table ? table->schema : "").value_or(DataType());
     for (const DataType& column : columns.children)
-      if (holds_blobs(column)) names.insert(column.name);
+      if (contains_blob(column)) names.insert(column.name);
   }
   if (names.empty()) return {};
   names.insert(source.names.begin(), source.names.end());
@@ -310,7 +306,7 @@ void describe_passed_blobs(const JobSpec& job, const Edge& edge, const Rules& ru
   std::vector<Edge::Column> columns = edge.columns;
   if (source->has_records) std::ranges::move(members_beside_blobs(job, *source), std::back_inserter(columns));
   for (const Edge::Column& column : columns) {
-    if (!holds_blobs(column.type) || source->columns.member(column.name) != nullptr) continue;
+    if (!contains_blob(column.type) || source->columns.member(column.name) != nullptr) continue;
     source->columns.kind = TypeKind::kStruct;
     source->columns.children.push_back(with_spelling(column.type.named(column.name), rules));
   }

@@ -31,7 +31,7 @@ bool is_harmless(const ForeignOption& option, const Syntax& value) {
 }  // namespace
 
 std::vector<Name> texts_in(const Syntax& tree, PlanBuilder* builder) {
-  const bool is_list = tree.kind == Syntax::Kind::kCall && tree.text == "list_value" && !tree.arguments.empty();
+  const bool is_list = is_call_of(tree, "list_value") && !tree.arguments.empty();
   std::vector<Name> texts;
   for (const Syntax& element : is_list ? std::span(tree.arguments) : std::span(&tree, 1)) {
     if (!is_option_text(element))

@@ -107,7 +107,6 @@ DataType common_kind(const DataType& a, const DataType& b) {
   if (a.is_interval() && b.is_interval()) return types::kInterval;
   if (a.is_time_of_day() && b.is_time_of_day())
     return a.has_zone() || b.has_zone() ? types::kAny : DataType{TypeKind::kTimeNanos};
-  const auto is_dated = [](const DataType& type) { return type.is_timestamp() || type.kind == TypeKind::kDate; };
   if (!is_dated(a) || !is_dated(b)) return types::kAny;
   const bool has_zone = a.has_zone() || b.has_zone();
   if (std::max(a.kind, b.kind) >= TypeKind::kTimestampNanos)

@@ -284,7 +284,7 @@ RelationPtr live_asof_join(const JoinedTables& join, Substitution* columns, Plan
   const bool has_changes = left->has_changes || right->has_changes;
   const auto is_time = [has_changes](const Expr& value) {
     const bool may_be_time = value.has_type(TypeKind::kAny) || (value.type.is_inferred && value.type.is_number());
-    return value.type.is_timestamp() || value.has_type(TypeKind::kDate) || (may_be_time && !has_changes);
+    return is_dated(value.type) || (may_be_time && !has_changes);
   };
   if (!times || !times->looks_back || !is_time(times->left) || !is_time(times->right) ||
       (!right->has_changes && !is_prompt(*right)))

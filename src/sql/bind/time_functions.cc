@@ -15,10 +15,8 @@
 
 namespace rs::sql {
 namespace {
-bool has_day(const DataType& type) { return type.is_timestamp() || type.kind == TypeKind::kDate; }
-
 // A timestamp that was sampled or parsed from a log is in UTC, although it names no zone.
-bool is_wall_time(const DataType& type) { return has_day(type) && !type.has_zone() && type.is_final(); }
+bool is_wall_time(const DataType& type) { return is_dated(type) && !type.has_zone() && type.is_final(); }
 
 // A column that was sampled as TIME may hold lengths, of which a later one is 25:10:00.
 bool may_exceed_day(const DataType& type, const PlanBuilder& builder) {
@@ -133,12 +131,12 @@ Expr plus_interval(const std::string& sign, std::vector<Expr> operands, const Pl
     return call_expr(name, has_calendar ? types::kInterval : types::kDuration, std::move(operands));
   if (!builder.time_zone.empty() && first.has_zone() && (has_calendar || counts_days(operands[1])))
     return moved_in_calendar(name, std::move(operands), 0, false, builder);
-  return call_expr(name, has_day(first) ? computed_timestamp(first) : types::kAny, std::move(operands));
+  return call_expr(name, is_dated(first) ? computed_timestamp(first) : types::kAny, std::move(operands));
 }
 
 std::optional<Expr> sum_of_times(const std::string& sign, std::vector<Expr> operands, const PlanBuilder& builder) {
-  if (sign == "+" && !has_day(operands[0].type) &&
-      (has_day(operands[1].type) || (operands[0].type.is_interval() && !operands[1].type.is_interval())))
+  if (sign == "+" && !is_dated(operands[0].type) &&
+      (is_dated(operands[1].type) || (operands[0].type.is_interval() && !operands[1].type.is_interval())))
     std::swap(operands[0], operands[1]);
   const DataType a = operands[0].type, b = operands[1].type;
   if (const std::optional<Expr> days = sign == "-" ? difference_of_days(operands) : std::nullopt) return days;
@@ -146,7 +144,7 @@ std::optional<Expr> sum_of_times(const std::string& sign, std::vector<Expr> oper
   if (b.is_interval()) return plus_interval(sign, std::move(operands), builder);
   if (sign == "+" && a.kind == TypeKind::kDate && b.is_time_of_day())
     return call_expr(sign, computed_timestamp(a), std::move(operands));
-  if (sign != "-" || !((has_day(a) && has_day(b)) || (a.is_time_of_day() && b.is_time_of_day()))) return std::nullopt;
+  if (sign != "-" || !((is_dated(a) && is_dated(b)) || (a.is_time_of_day() && b.is_time_of_day()))) return std::nullopt;
   for (Expr& time : operands)
     if (a.has_zone() != b.has_zone()) time = from_local_time(time, time, builder);
   const DataType type = derived_from(types::kDuration, operands);
@@ -366,7 +364,7 @@ BoundCall bind_clock_reading(FunctionCall& call, size_t place, TypeKind kind) {
 DataType epoch_type(const FunctionCall& call) {
   const DataType& given = call[0].type;
   if (given.is_number()) return {.kind = TypeKind::kTimestamp, .is_inferred = true};
-  return has_day(given) || given.is_interval() ? derived_from(types::kBigint, call.arguments) : types::kAny;
+  return is_dated(given) || given.is_interval() ? derived_from(types::kBigint, call.arguments) : types::kAny;
 }
 
 DataType parsed_time_type(const FunctionCall& call) {

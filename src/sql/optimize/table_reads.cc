@@ -91,7 +91,7 @@ void find_ends_of_extremes(const RelationPtr& root, const RelationPtr& group, co
   NeededEnds needed;
   std::optional<ReadColumn> column;
   for (const Call& call : group->calls) {
-    if (call.function != "min" && call.function != "max") return;
+    if (!call.is_extreme()) return;
     column = tracer.source_of(call.arguments.at(0), group->input());
     if (!column || !column->is_private || column->is_joined) return;
     needed.ends.push_back({column->column, call.function == "max", true});

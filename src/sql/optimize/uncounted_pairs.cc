@@ -13,9 +13,7 @@ struct RowUse {
   bool counts_rows = false;  // Two rows with the same values in those columns have another effect than one.
 };
 
-bool ignores_repeats(const Call& call) {
-  return call.function == "min" || call.function == "max" || call.function == "count_distinct";
-}
+bool ignores_repeats(const Call& call) { return call.is_extreme() || call.function == "count_distinct"; }
 
 // Returns the side of the join that a semi join can give instead, if that has far fewer rows.
 std::optional<size_t> only_used_side(const Relation& join, const RowUse& use, const PlanBuilder& builder) {

@@ -13,8 +13,6 @@
 
 namespace rs::sql::postgres {
 namespace {
-bool is_dated(const DataType& type) { return type.is_timestamp() || type.kind == TypeKind::kDate; }
-
 // The text of any other type is the same in both dialects.
 bool has_other_text(const DataType& type) {
   return is_dated(type) || type.is_interval() || type.is_floating() || type.kind == TypeKind::kDecimal ||

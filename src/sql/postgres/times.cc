@@ -96,8 +96,7 @@ Meaning time_difference(WrittenCall& call) {
                                   return is_text_literal(value) && rows::parse_time(value.text);
                                 });
   if (has_literal_time) adapt_literals(call, {call.arguments.data(), &call.arguments[1]});
-  const auto is_dated = [](const Expr& value) { return value.type.is_timestamp() || value.has_type(TypeKind::kDate); };
-  if (call.size() != 2 || !std::ranges::all_of(call.arguments, is_dated)) return std::nullopt;
+  if (call.size() != 2 || !std::ranges::all_of(call.arguments, is_dated, &Expr::type)) return std::nullopt;
   const Expr difference = call.in_scripts();
   if (difference.type.is_integer()) return with_type(difference, types::kInteger);
   return difference.type.is_interval() ? call.kernel("with_whole_days", types::kInterval, {difference}) : difference;
