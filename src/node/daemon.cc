@@ -39,12 +39,6 @@ namespace {
 constexpr int64_t kSignalPollNs = 100'000'000;
 constexpr int64_t kFirstLookupNs = 2'000'000'000;
 
-Status cannot_listen(const io::Endpoint& at, const Status& why) {
-  if (absl::IsResourceExhausted(why)) return why;  // The disk has no room for a socket.
-  return make_error(ErrorId::kNodeListen, absl::StrCat("could not listen on ", at.text(), ": ", why.message()),
-                    {{"next", "stop the process that uses this address, or choose another address with --listen"}});
-}
-
 // Whichever comes first; `most_ns` is the latest.
 io::Wake sooner(const io::Wake& a, int64_t most_ns) {
   if (a.kind == io::Wake::Kind::kAgain) return a;
@@ -196,9 +190,9 @@ class Daemon final : public io::Loop, public StatusService {
     network_ = io::real_network(std::move(options), random_.get(), {keys_.of_nodes.source(), keys_.of_nodes.source()});
     relaying_.emplace(network_.get(), self, clock_.get());
     const StatusOr<io::Endpoint> listens = network_->listen(config_.listen);
-    if (!listens.ok()) return cannot_listen(config_.listen, listens.status());
+    if (!listens.ok()) return cannot_listen(config_.listen, listens.status(), "--listen");
     const StatusOr<io::Endpoint> bound = network_->bind_datagrams(*listens);
-    if (!bound.ok()) return cannot_listen(*listens, bound.status());
+    if (!bound.ok()) return cannot_listen(*listens, bound.status(), "--listen");
     RS_CHECK(bound->port == listens->port, "a node has one address");
     listens_ = *listens;
     StatusOr<std::unique_ptr<io::Subtree>> logs = io::real_subtree(paths_.log_root);

@@ -69,4 +69,17 @@ void find_replicas(const Deps& deps, Calls* calls, const FileAt& file,
     });
   }
 }
+
+Uuid new_uuid(io::Random& random) {
+  const uint64_t high = random.next();
+  return random_uuid(high, random.next());
+}
+
+void Calls::look_up(const std::string& name, Done done) {
+  call({0, hydfs::group_of(name), hydfs::LookAsk{.name = name, .exact = true}}, std::move(done));
+}
+
+void Calls::remove(const std::string& name, const Uuid& file, Done done) {
+  call({0, hydfs::group_of(name), hydfs::SubmitAsk{hydfs::deletion_of(file), nullptr}}, std::move(done));
+}
 }  // namespace rs::files

@@ -21,6 +21,7 @@ struct Deps {  // borrowed, and outlive every operation
 };
 constexpr int64_t kJobPatienceMs = hydfs::kAsLongAsItTakes / 1'000'000;  // a job waits
 
+Uuid new_uuid(io::Random& random);
 std::string ring_text(uint64_t point);  // 16 hexadecimal digits
 // The name and the address of a node; its UUID, if it is not known.
 FileReplica replica_of(const Deps& deps, const Uuid& node);
@@ -45,6 +46,8 @@ class Calls {
     hydfs::CallOptions options{std::min(options_.patience_ns, kOneNodeNs), node, false};
     start(std::move(ask), options, std::move(done));
   }
+  void look_up(const std::string& name, Done done);  // Asks for the file with exactly this name.
+  void remove(const std::string& name, const Uuid& file, Done done);
   size_t open() const { return open_.size(); }
 
  private:

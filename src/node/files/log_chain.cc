@@ -147,8 +147,7 @@ void LogChain::adopt(std::vector<LogFile> files, uint64_t end, std::function<voi
 // meta store is away.
 Uuid LogChain::next_file() const {
   for (;;) {
-    const uint64_t high = deps_.random.next();
-    const Uuid file = random_uuid(high, deps_.random.next());
+    const Uuid file = new_uuid(deps_.random);
     if (hydfs::group_of(name_of(file)) == hydfs::group_of(options_.name) || broken(Variant::kLogInNewGroup))
       return file;
   }
@@ -191,10 +190,9 @@ void LogChain::remove_doomed() {
 }
 
 void LogChain::remove_file(const std::string& name, const Uuid& file, std::function<void()> done) {
-  calls_.call({0, hydfs::group_of(name), hydfs::SubmitAsk{hydfs::deletion_of(file), nullptr}},
-              [done = std::move(done)](const StatusOr<hydfs::Reply>& reply) {
-                if (reply.ok()) done();
-              });
+  calls_.remove(name, file, [done = std::move(done)](const StatusOr<hydfs::Reply>& reply) {
+    if (reply.ok()) done();
+  });
 }
 
 // The task may be about to make this file. An id that was never there is not refused, so it is made before it goes.

@@ -70,8 +70,7 @@ class Upload final : public FileUpload {
 
   Status begin() {
     RS_RETURN_IF_ERROR(hydfs::check_name(order_.name));
-    calls_.call({0, hydfs::group_of(order_.name), hydfs::LookAsk{order_.name, true, "", std::nullopt, false}},
-                [this](const StatusOr<hydfs::Reply>& reply) { opened(reply); });
+    calls_.look_up(order_.name, [this](const StatusOr<hydfs::Reply>& reply) { opened(reply); });
     return Ok();
   }
 

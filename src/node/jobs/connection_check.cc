@@ -75,8 +75,7 @@ StatusOr<JobSpec> try_connections(JobSpec job, const std::string& given_content,
 
 ExternalJob external_job(const JobHost::Deps& deps, const std::string& name) {
   RS_CHECK(deps.external.threads != nullptr && deps.wake != nullptr, "a node can reach other systems");
-  const uint64_t high = deps.random.next();
-  return {random_uuid(high, deps.random.next()), name, deps.external, deps.clock.wall_ns()};
+  return {files::new_uuid(deps.random), name, deps.external, deps.clock.wall_ns()};
 }
 
 ConnectionCheck::ConnectionCheck(const JobHost::Deps& deps, const JobSpec& job, const std::string& sink_content,

@@ -63,18 +63,16 @@ class JobCleanup::Removal {
  private:
   // nullptr: there is no such file.
   void look(const std::string& name, std::function<void(const hydfs::FileFact*)> found) {
-    calls_.call({0, hydfs::group_of(name), hydfs::LookAsk{name, true, "", std::nullopt, false}},
-                [found = std::move(found)](const StatusOr<hydfs::Reply>& reply) {
-                  if (!reply.ok()) return;
-                  const bool there = reply->kind == hydfs::Reply::Kind::kFiles && !reply->files.empty();
-                  found(there ? &reply->files.front() : nullptr);
-                });
+    calls_.look_up(name, [found = std::move(found)](const StatusOr<hydfs::Reply>& reply) {
+      if (!reply.ok()) return;
+      const bool there = reply->kind == hydfs::Reply::Kind::kFiles && !reply->files.empty();
+      found(there ? &reply->files.front() : nullptr);
+    });
   }
   void remove(const std::string& name, const Uuid& file, std::function<void()> done) {
-    calls_.call({0, hydfs::group_of(name), hydfs::SubmitAsk{hydfs::deletion_of(file), nullptr}},
-                [done = std::move(done)](const StatusOr<hydfs::Reply>& reply) {
-                  if (reply.ok()) done();
-                });
+    calls_.remove(name, file, [done = std::move(done)](const StatusOr<hydfs::Reply>& reply) {
+      if (reply.ok()) done();
+    });
   }
 
   void give_up(const Status& why) {

@@ -43,16 +43,15 @@ JobOutputs::JobOutputs(const files::Deps& files, SubmittedJob* job, Done done)
 
 void JobOutputs::look_up(JobOutput* output) {
   ++pending_;
-  calls_.call({0, hydfs::group_of(output->name), hydfs::LookAsk{output->name, true, "", std::nullopt, false}},
-              [this, output](const StatusOr<hydfs::Reply>& reply) {
-                if (!reply.ok()) return finish(reply.status());
-                if (reply->kind != hydfs::Reply::Kind::kFiles || reply->files.empty()) return create(output);
-                output->file = reply->files.front().id;
-                output->begin = reply->files.front().size;
-                if (output->begin == 0) return found();
-                const Packing packing = packing_of_sink({.mode = SinkMode::kToken, .path = output->name}, rules_);
-                packing == Packing::kNone ? end_last_line(output) : check_packing(output, packing);
-              });
+  calls_.look_up(output->name, [this, output](const StatusOr<hydfs::Reply>& reply) {
+    if (!reply.ok()) return finish(reply.status());
+    if (reply->kind != hydfs::Reply::Kind::kFiles || reply->files.empty()) return create(output);
+    output->file = reply->files.front().id;
+    output->begin = reply->files.front().size;
+    if (output->begin == 0) return found();
+    const Packing packing = packing_of_sink({.mode = SinkMode::kToken, .path = output->name}, rules_);
+    packing == Packing::kNone ? end_last_line(output) : check_packing(output, packing);
+  });
 }
 
 void JobOutputs::check_packing(JobOutput* output, Packing packing) {

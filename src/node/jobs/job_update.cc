@@ -59,11 +59,6 @@ std::string drain_warning(const UpdatedPlan& plan) {
                       "; if it fails again, ", kRepairAdvice,
                       "; or add --on-error quarantine to get past a bad line, or start over with submit --fresh");
 }
-
-Uuid new_uuid(io::Random& random) {
-  const uint64_t high = random.next();
-  return random_uuid(high, random.next());
-}
 }  // namespace
 
 PlanUpdate::PlanUpdate(JobHost* host, std::string job, JobRequest request, Done done)
@@ -313,7 +308,7 @@ void PlanUpdate::store_amended() {
     Attempt& attempt = *attempt_;
     RS_CHECK(attempt.amended.has_value(), "the plan outlives the search for its outputs");
     attempt.plan.job.quarantine = attempt.amended->quarantine;
-    attempt.amended_spec = new_uuid(host_.deps().random);
+    attempt.amended_spec = files::new_uuid(host_.deps().random);
     attempt.amended_writer.emplace(host_.deps().files, spec_name(job_, 0, attempt.amended_spec), attempt.amended_spec,
                                    *attempt.amended, [this](const Status& stored) {
                                      if (!stored.ok()) return finish(stored);
@@ -338,7 +333,7 @@ void PlanUpdate::resolve_sinks() {
   attempt_->next_outputs.emplace(host_.deps().files, &attempt_->plan.job, [this](const Status& found) {
     if (!found.ok()) return finish(found);
     Attempt& attempt = *attempt_;
-    attempt.next_spec = new_uuid(host_.deps().random);
+    attempt.next_spec = files::new_uuid(host_.deps().random);
     attempt.next_writer.emplace(host_.deps().files, spec_name(job_, attempt.seen.layout + 1, attempt.next_spec),
                                 attempt.next_spec, attempt.plan.job, [this](const Status& stored) {
                                   if (!stored.ok()) return finish(stored);
@@ -399,8 +394,7 @@ void PlanUpdate::start_over() {
   const Uuid spec = std::exchange(attempt.amended_spec != Uuid() ? attempt.amended_spec : attempt.next_spec, Uuid());
   attempt.overtaken = spec == Uuid();
   if (attempt.overtaken) return host_.deps().files.news();
-  calls_.call({0, hydfs::group_of(spec_name(job_, 0, spec)), hydfs::SubmitAsk{hydfs::deletion_of(spec), nullptr}},
-              [this](const auto&) { start_over(); });
+  calls_.remove(spec_name(job_, 0, spec), spec, [this](const auto&) { start_over(); });
 }
 
 // The record also changes when a process is replaced, which does not matter here.

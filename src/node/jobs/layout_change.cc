@@ -106,12 +106,10 @@ void LayoutChange::ask() {
 
 // Nobody will read what was written. Of a job that goes on it would go with the job.
 void LayoutChange::give_up() {
-  const std::string name = spec_name(seen_.id, seen_.layout + 1, next_.spec);
-  calls_.call({0, hydfs::group_of(name), hydfs::SubmitAsk{hydfs::deletion_of(next_.spec), nullptr}},
-              [this](const auto&) {
-                finish(make_error(
-                    ErrorId::kJobEnded, absl::StrCat("job ", job_, " ended or was changed during the rescale"),
-                    {{"next", absl::StrCat("check rainstorm jobs ", job_, ", and try again if it is still running")}}));
-              });
+  calls_.remove(spec_name(seen_.id, seen_.layout + 1, next_.spec), next_.spec, [this](const auto&) {
+    finish(
+        make_error(ErrorId::kJobEnded, absl::StrCat("job ", job_, " ended or was changed during the rescale"),
+                   {{"next", absl::StrCat("check rainstorm jobs ", job_, ", and try again if it is still running")}}));
+  });
 }
 }  // namespace rs

@@ -49,17 +49,14 @@ void PlanSweep::remove_if_obsolete(const FileInfo& file) {
   if (const KnownJob* known = host_.jobs().find(job); known != nullptr) {
     // A final job stays final, so even an outdated record is proof. The cleanup still needs the current plan.
     const JobRecord& record = known->record;
-    if (has_ended(record.state) && !is_resumable(record) && *plan != record.spec) remove(file.name, *plan);
+    if (has_ended(record.state) && !is_resumable(record) && *plan != record.spec)
+      calls_.remove(file.name, *plan, [](const auto&) {});
     return;
   }
   // This node may lag, or be too old to read the record. Only the meta store can prove that there is none.
   io::MetaTransaction is_gone{{{job_key(job), io::Revision(0)}}, {{std::string(kSyncKey), "1", {}}}};
   checks_.push_back(host_.commit(std::move(is_gone), [this, name = file.name, id = *plan](const Status& status) {
-    if (status.ok()) remove(name, id);
+    if (status.ok()) calls_.remove(name, id, [](const auto&) {});
   }));
-}
-
-void PlanSweep::remove(const std::string& name, const Uuid& plan) {
-  calls_.call({0, hydfs::group_of(name), hydfs::SubmitAsk{hydfs::deletion_of(plan), nullptr}}, [](const auto&) {});
 }
 }  // namespace rs

@@ -26,7 +26,6 @@ class PlanSweep {
  private:
   void forget_checks();
   void remove_if_obsolete(const FileInfo& file);
-  void remove(const std::string& name, const Uuid& plan);
 
   JobHost& host_;
   files::Calls calls_;

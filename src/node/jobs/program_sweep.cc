@@ -44,7 +44,7 @@ void ProgramSweep::consider(const std::map<Uuid, std::string>& files) {
     if (!is_old(file) || is_used(id)) continue;
     const int64_t unused_ns = now_ns - unused_since_ns_.try_emplace(id, now_ns).first->second;
     if (unused_ns >= (day_of_program(name) ? kUnusedProgramNs : kUnusedUndatedProgramNs))
-      calls_.call({0, hydfs::group_of(name), hydfs::SubmitAsk{hydfs::deletion_of(id), nullptr}}, [](const auto&) {});
+      calls_.remove(name, id, [](const auto&) {});
   }
 }
 

@@ -197,8 +197,7 @@ void Resumption::swap() {
 // REQUIRES: no transaction that names the amended plan can still succeed.
 void Resumption::remove_plan(std::function<void()> then) {
   if (!attempt_->writing) return then();
-  const hydfs::SubmitAsk deletion{hydfs::deletion_of(attempt_->amended_spec), nullptr};
-  calls_.call({0, hydfs::group_of(amended_name()), deletion}, [then = std::move(then)](const auto&) { then(); });
+  calls_.remove(amended_name(), attempt_->amended_spec, [then = std::move(then)](const auto&) { then(); });
 }
 
 void Resumption::start_over(const Status& last_resort) {

@@ -72,7 +72,7 @@ void ShipmentLookup::look_up(const std::string& name, Uuid* id) {
     *id = reply->files.front().id;
     look_up_more();
   };
-  calls_.call({0, hydfs::group_of(name), hydfs::LookAsk{name, true, "", std::nullopt, false}}, found);
+  calls_.look_up(name, found);
 }
 
 void ShipmentLookup::finish(StatusOr<Shipment> result) {

@@ -28,8 +28,7 @@ std::vector<SinkSpecPhysical*> SinkResolution::sinks_of(uint32_t branch) {
 
 Status SinkResolution::begin(uint32_t branch) {
   if (!job_.sink_of(branch).is_external()) {
-    const uint64_t high = deps_.random.next();
-    resolver_.emplace(client_, random_uuid(high, deps_.random.next()), nullptr);
+    resolver_.emplace(client_, files::new_uuid(deps_.random), nullptr);
     return Ok();
   }
   RS_ASSIGN_OR_RETURN(content, sink_content(job_, branch));

@@ -27,7 +27,7 @@ SnapshotImport::SnapshotImport(const files::Deps& deps, const std::string& name,
     if (reply->files.empty()) return done(files::missing(name));
     reading_ = std::make_unique<WholeFile>(deps_, name, reply->files.front().id, decode);
   };
-  calls_.call({0, hydfs::group_of(name), hydfs::LookAsk{name, true, "", std::nullopt, false}}, read);
+  calls_.look_up(name, read);
 }
 
 Status SnapshotImport::continue_job(JobSpec spec, SubmittedJob* job, JobRecord* record) const {

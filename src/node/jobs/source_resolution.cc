@@ -10,8 +10,7 @@ SourceResolution::SourceResolution(const JobHost::Deps* deps, ServiceClient* cli
                                    const std::optional<ExternalJob>& external)
     : source_(job.source_of(input)) {
   if (!source_.is_external()) {
-    const uint64_t high = deps->random.next();
-    resolver_.emplace(client, random_uuid(high, deps->random.next()), nullptr);
+    resolver_.emplace(client, files::new_uuid(deps->random), nullptr);
     return;
   }
   const auto resolve = [job, input, shared = external.value()]() -> StatusOr<FoundSource> {

@@ -133,12 +133,6 @@ void Submission::step() {
   if (sinks_ && !finished_) resolve_sink();
 }
 
-Resolver Submission::new_resolver() {
-  io::Random& random = host_.deps().random;
-  const uint64_t high = random.next();
-  return {&client_, random_uuid(high, random.next()), nullptr};
-}
-
 void Submission::begin_source() {
   JobSpec asked = parsed_;
   SourceSpec& source = asked.source_of(sources_.size());
@@ -313,7 +307,7 @@ void Submission::check_releases() {
     record_.submitted_by = request_.submitted_by.substr(0, kMostRecordText);
   }
   if (!request_.fresh || !parsed_.any_sink(is_replaced_by_fresh)) return open_output();
-  output_resolver_.emplace(new_resolver());
+  output_resolver_.emplace(&client_, files::new_uuid(host_.deps().random), nullptr);
   check_output();
 }
 
@@ -347,11 +341,10 @@ void Submission::delete_outputs(std::vector<storage::FileChange> doomed) {
   if (doomed.empty()) return open_output();
   const storage::FileChange file = std::move(doomed.back());
   doomed.pop_back();
-  calls_.call({0, hydfs::group_of(file.name), hydfs::SubmitAsk{hydfs::deletion_of(file.id), nullptr}},
-              [this, doomed = std::move(doomed)](const StatusOr<hydfs::Reply>& reply) {
-                if (!reply.ok()) return finish(reply.status());
-                delete_outputs(doomed);
-              });
+  calls_.remove(file.name, file.id, [this, doomed = std::move(doomed)](const StatusOr<hydfs::Reply>& reply) {
+    if (!reply.ok()) return finish(reply.status());
+    delete_outputs(doomed);
+  });
 }
 
 void Submission::open_output() {
@@ -423,8 +416,7 @@ void Submission::write_record() {
                                {{"next", "check rainstorm jobs before you submit it again"}}));
     if (at.ok()) return finish(started_answer(job_info(record_, host_.deps().clock.wall_ns()), parsed_));
     // No record will ever name the plan.
-    calls_.call({0, hydfs::group_of(spec_name(record_)), hydfs::SubmitAsk{hydfs::deletion_of(record_.spec), nullptr}},
-                [this, refusal = at.status()](const auto&) { finish(refusal); });
+    calls_.remove(spec_name(record_), record_.spec, [this, refusal = at.status()](const auto&) { finish(refusal); });
   });
 }
 }  // namespace rs

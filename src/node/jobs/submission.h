@@ -42,7 +42,6 @@ class Submission {
   void resolve_source();
   void begin_source();
   void resolve_sink();
-  Resolver new_resolver();
   void look_up_shipment();
   StatusOr<JobPlan> plan_tasks(const JobSpec& job, uint32_t living) const;
   Status explained_plan_error(const Status& error, uint32_t living) const;

@@ -88,8 +88,6 @@ class UpdatePlanner {
         request_(request),
         requested_(requested),
         setting_(setting),
-        nodes_(setting.nodes),
-        tables_(setting.tables),
         added_(setting.added) {}
 
   StatusOr<AddedInputs> added_inputs() {
@@ -125,7 +123,7 @@ class UpdatePlanner {
     for (std::string& warning : known_fault_warnings(parsed_, planned.plan.segments[0]))
       update.warnings.push_back(std::move(warning));
     continue_sinks(&update);
-    RS_RETURN_IF_ERROR(check_layout_size(update.job, old_, nodes_));
+    RS_RETURN_IF_ERROR(check_layout_size(update.job, old_, setting_.nodes));
     RS_RETURN_IF_ERROR(plan_scaling(planned.plan.stages, &update));
     if (!update.fallback && !change.rebuilds && (has_ended(record_.state) || is_retrying(record_)))
       update.repair = plan_repair({old_.graph, old_stages_, update.job.graph, parsed_, change,
@@ -210,13 +208,13 @@ class UpdatePlanner {
     retyped_ = facts_of_definition(typed).digest != facts.digest || !has_same_scripts(old, job);
     old_stages_ = old.stages;
     parsed_ = std::move(job);
-    RS_RETURN_IF_ERROR(give_shipped_tables(tables_, &parsed_));
+    RS_RETURN_IF_ERROR(give_shipped_tables(setting_.tables, &parsed_));
     RS_RETURN_IF_ERROR(check_output_names(parsed_, &old_.graph));
     parsed_.sink = typed.sink;
     old.revision = parsed_.revision;
     keep_dates(old_.graph, inputs_, &parsed_);
     old = with_inputs_of(parsed_, inputs_, std::move(old));
-    parsed_.describes_outputs = has_small_tables(tables_);
+    parsed_.describes_outputs = has_small_tables(setting_.tables);
     // Local input was uploaded at submission. The plan keeps the resolved source in any case.
     for (size_t input = 0; input < parsed_.inputs(); ++input) {
       if (!inputs_[input]) continue;
@@ -287,7 +285,7 @@ class UpdatePlanner {
     const Graph& old = old_.graph;
     const ProgramLimits& limits = old.program_limits;
     const bool quarantines = (old_.quarantine && !old.quarantines_only_late_rows) || request_.quarantine;
-    return {.cores = default_stage_tasks(nodes_),
+    return {.cores = default_stage_tasks(setting_.nodes),
             .emit_changes = request_.emit_changes || emits_changes(old),
             .rate = rate(),
             .max_line_bytes = or_else(request_.max_line_bytes, old.max_line_bytes),
@@ -303,7 +301,7 @@ class UpdatePlanner {
             .gates = Gates::kAll,
             .cluster = OnCluster{.output = parsed_.sink.is_view() ? output_name(parsed_.sink) : record_.output,
                                  .classic = old_.classic,
-                                 .nodes = static_cast<uint32_t>(nodes_),
+                                 .nodes = static_cast<uint32_t>(setting_.nodes),
                                  .input_bytes = record_.input_bytes,
                                  .process_memory_bytes = or_else(request_.memory_bytes, old.memory_bytes)},
             .latency_ms = or_else(request_.latency_ms, old.latency_ms),
@@ -408,7 +406,7 @@ class UpdatePlanner {
 
   Status plan_scaling(const std::vector<PlannedStage>& stages, UpdatedPlan* update) const {
     Scaling scaling = base_scaling();
-    RS_ASSIGN_OR_RETURN(ranges, plan_ranges(update->job, parsed_.stages, stages, record_.output, nodes_));
+    RS_ASSIGN_OR_RETURN(ranges, plan_ranges(update->job, parsed_.stages, stages, record_.output, setting_.nodes));
     scaling.ranges = std::move(ranges);
     if (!scaling.ranges.empty()) update->scaling = std::move(scaling);
     const std::string from = scaling_text(record_.scaling), to = scaling_text(update->scaling);
@@ -421,8 +419,6 @@ class UpdatePlanner {
   const JobRequest& request_;
   const RequestedJob& requested_;
   const ClusterSetting& setting_;
-  const size_t nodes_;
-  const PinnedTables& tables_;
   std::map<size_t, AddedInput> added_;     // With the replayed inputs that have other files now.
   std::map<size_t, std::string> configs_;  // Of the continued inputs whose spelling or beginning changes.
   std::map<size_t, RemainingInput> remaining_;

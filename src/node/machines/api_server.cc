@@ -17,12 +17,6 @@
 
 namespace rs {
 namespace {
-Status api_cannot_listen(const io::Endpoint& at, const Status& why) {
-  if (absl::IsResourceExhausted(why)) return why;  // The disk has no room for a socket.
-  return make_error(ErrorId::kNodeListen, absl::StrCat("could not listen on ", at.text(), ": ", why.message()),
-                    {{"next", "stop the process that uses this address, or choose another address with --api"}});
-}
-
 // Returns every name and address under which clients may reach the node without further configuration.
 std::vector<std::string> certificate_hosts(const NodeConfig& config, std::vector<io::Endpoint> ports) {
   if (config.sql) ports.push_back(*config.sql);
@@ -42,6 +36,12 @@ bool includes_address(const io::Endpoint& wide, const io::Endpoint& at) {
          (wide.kind == io::Endpoint::Kind::kIp6 || wide.kind == at.kind);
 }
 }  // namespace
+
+Status cannot_listen(const io::Endpoint& at, const Status& why, const std::string& option) {
+  if (absl::IsResourceExhausted(why)) return why;  // The disk has no room for a socket.
+  return make_error(ErrorId::kNodeListen, absl::StrCat("could not listen on ", at.text(), ": ", why.message()),
+                    {{"next", "stop the process that uses this address, or choose another address with " + option}});
+}
 
 StatusOr<std::unique_ptr<ApiServer>> ApiServer::open(const NodeConfig& config, const std::string& token, Deps deps) {
   auto server = std::make_unique<ApiServer>();
@@ -80,7 +80,7 @@ Status ApiServer::listen(const io::Endpoint& at) {
   StatusOr<io::Endpoint> bound = http_->listen(at);
   const bool may_lack_ip6 = !bound.ok() && at.host == "::" && !absl::IsAlreadyExists(bound.status());
   if (may_lack_ip6) bound = http_->listen({io::Endpoint::Kind::kIp4, "0.0.0.0", at.port});
-  if (!bound.ok()) return api_cannot_listen(at, bound.status());
+  if (!bound.ok()) return cannot_listen(at, bound.status(), "--api");
   endpoints_.push_back(bound->text());
   has_chosen_port_ |= bound->port != at.port;
   if (bound->port != 0) ports_.push_back(*bound);

@@ -11,6 +11,9 @@
 #include "node/machines/node_keys.h"
 
 namespace rs {
+// `option` is the one that sets the address.
+Status cannot_listen(const io::Endpoint& at, const Status& why, const std::string& option);
+
 class ApiServer {
  public:
   struct Deps {  // borrowed

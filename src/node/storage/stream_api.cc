@@ -12,10 +12,7 @@ std::unique_ptr<FileOperation> StreamApi::list() {
                                {.kind = FileOrder::Kind::kList, .name = std::string(streams::kDefinitionFolder)});
 }
 
-Uuid StreamApi::new_id() {
-  const uint64_t high = deps_.random.next();
-  return random_uuid(high, deps_.random.next());
-}
+Uuid StreamApi::new_id() { return files::new_uuid(deps_.random); }
 
 bool StreamApi::is_plain_text(std::string_view body) {
   return packing_of(body.substr(0, kSignatureBytes)) == Packing::kNone;
