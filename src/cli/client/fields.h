@@ -5,24 +5,33 @@
 #include <string>
 #include <string_view>
 
+#include "base/error.h"
+
 namespace rs {
 using Json = nlohmann::ordered_json;
 
 inline Json read_json(std::string_view text) { return Json::parse(text, nullptr, false); }
 
+inline StatusOr<Json> answer_object(std::string_view answer) {
+  Json json = read_json(answer);
+  if (json.is_object()) return json;
+  return make_error(ErrorId::kApiAnswer, "unexpected response from the node: not a JSON object",
+                    {{"next", "check that the node runs the same version"}});
+}
+
 inline std::string text_in(const Json& object, const char* name) {
-  const auto found = object.is_object() ? object.find(name) : object.end();
-  return object.is_object() && found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
+  const auto found = object.find(name);
+  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
 inline uint64_t number_in(const Json& object, const char* name) {
-  const auto found = object.is_object() ? object.find(name) : object.end();
-  return object.is_object() && found != object.end() && found->is_number_unsigned() ? found->get<uint64_t>() : 0;
+  const auto found = object.find(name);
+  return found != object.end() && found->is_number_unsigned() ? found->get<uint64_t>() : 0;
 }
 
 inline double real_in(const Json& object, const char* name) {
-  const auto found = object.is_object() ? object.find(name) : object.end();
-  return object.is_object() && found != object.end() && found->is_number() ? found->get<double>() : 0;
+  const auto found = object.find(name);
+  return found != object.end() && found->is_number() ? found->get<double>() : 0;
 }
 
 inline bool has(const Json& object, const char* name) { return object.is_object() && object.contains(name); }

@@ -81,6 +81,8 @@ struct ClientCommand : CommandOptions {
   std::optional<std::string> script;         // The value of --command.
   std::shared_ptr<const Snapshot> snapshot;  // That of --from-snapshot, once it is open.
   std::string submitted_by;                  // The token of the page on whose behalf an inspector submits.
+
+  bool is_verbose() const { return !json && !quiet; }  // Notes and summaries are printed for people.
 };
 
 // Whether these arguments of the program are such a command. A word that names a command is it, before any other word;

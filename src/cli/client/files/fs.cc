@@ -94,10 +94,10 @@ class Files {
   StatusOr<int> list_own() {
     hides_internal_ = true;
     const auto code = list("/api/v1/files", files_table);
-    if (hidden_ > 0 && !command_.json && !command_.quiet)
+    if (hidden_ > 0 && command_.is_verbose())
       console_.err(count_of(hidden_, "file", "files") + " of jobs not shown: rainstorm fs ls " +
                    std::string(kFilesOfJobs) + "\n");
-    if (of_streams_ > 0 && !command_.json && !command_.quiet)
+    if (of_streams_ > 0 && command_.is_verbose())
       console_.err(count_of(of_streams_, "file", "files") + " of streams not shown: rainstorm stream ls\n");
     return code;
   }
@@ -118,7 +118,7 @@ class Files {
                         {{"where", std::string(file.status().message())}, {"next", "rainstorm fs stat " + name}});
     if (!file.ok()) return file.status();
     if (command_.json) console_.out(*file);
-    if (!command_.json && !command_.quiet)
+    if (command_.is_verbose())
       console_.out("removed " + name + ": " + count_of(number_in(read_json(*file), "size"), "byte", "bytes") + "\n");
     return Ok();
   }
@@ -151,7 +151,7 @@ class Files {
       if (command_.json) console_.out(row + "\n");
     });
     if (!sound.ok()) return sound;
-    if (!command_.json && !command_.quiet)
+    if (command_.is_verbose())
       console_.out(count_of(rows_, "file", "files") + ", " + bytes_text(static_cast<double>(bytes)) +
                    ": all replicas are identical\n");
     return code();

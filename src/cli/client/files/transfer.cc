@@ -57,7 +57,7 @@ class Transfer {
   }
 
  private:
-  bool moves() const { return !command_.json && !command_.quiet && console_.may_animate(); }
+  bool moves() const { return command_.is_verbose() && console_.may_animate(); }
   std::string replica() const {
     return command_.replica.empty() ? "" : "replica=" + encode_component(command_.replica);
   }
@@ -222,7 +222,7 @@ class Transfer {
     RS_RETURN_IF_ERROR(output->publish());
     meter.clear();
     if (command_.json) console_.out(head->file + "\n");
-    if (!command_.json && !command_.quiet)
+    if (command_.is_verbose())
       console_.out("got " + name + ": " + rate_text(written, meter.seconds()) + "; in " + target + "\n");
     return Ok();
   }

@@ -53,11 +53,9 @@ class LifecycleCommand {
   }
 
  private:
-  bool is_verbose() const { return !command_.json && !command_.quiet; }
-
   void report(const Json& job, const std::string& text) const {
     if (command_.json) console_.out(dumped(job) + "\n");
-    if (is_verbose()) console_.out(text);
+    if (command_.is_verbose()) console_.out(text);
   }
 
   // Chooses a node and returns the job that the command names. Later requests use its id, because --fresh can give the
@@ -270,8 +268,8 @@ class LifecycleCommand {
   Status await_update(const Json& accepted, const Json& old_views) {
     const Json& changes = list_in(accepted, "changes");
     for (const Json& line : changes)
-      if (is_verbose() && line.is_string()) console_.out(line.get<std::string>() + "\n");
-    const FollowJob what{.job = accepted, .shows_notes = is_verbose(), .until_changed = true};
+      if (command_.is_verbose() && line.is_string()) console_.out(line.get<std::string>() + "\n");
+    const FollowJob what{.job = accepted, .shows_notes = command_.is_verbose(), .until_changed = true};
     RS_ASSIGN_OR_RETURN(job, follow_job(what, console_, backend_, client_, cancelled_));
     if (has_ended(job)) RS_RETURN_IF_ERROR(judge_end(job));
     if (flag_in(job, "changing")) {
@@ -298,8 +296,9 @@ class LifecycleCommand {
   StatusOr<Json> await_end(const Json& job, std::optional<int64_t> deadline_ms) {
     const auto is_late = [&] { return deadline_ms && backend_.now_ms() >= *deadline_ms; };
     const std::function<bool()> gives_up = [&] { return is_late() || (cancelled_ && cancelled_()); };
-    const FollowJob what{
-        .job = job, .shows_progress = is_verbose() && console_.may_animate(), .shows_notes = is_verbose()};
+    const FollowJob what{.job = job,
+                         .shows_progress = command_.is_verbose() && console_.may_animate(),
+                         .shows_notes = command_.is_verbose()};
     client_->set_cancelled(gives_up);
     StatusOr<Json> end = follow_job(what, console_, backend_, client_, gives_up);
     client_->set_cancelled(cancelled_);
@@ -322,7 +321,7 @@ class LifecycleCommand {
     report(end, outcome.ok() ? job_end_line(end) : "");
     RS_RETURN_IF_ERROR(outcome);
     const bool quarantined = number_in(end, "quarantined") > 0;
-    if (quarantined && is_verbose()) console_.err(quarantine_line(end));
+    if (quarantined && command_.is_verbose()) console_.err(quarantine_line(end));
     warn_of_omissions(end, command_, console_);
     if (flag_in(end, "partial")) return partial_error(end);
     return static_cast<int>(quarantined ? Exit::kQuarantined : Exit::kOk);

@@ -106,7 +106,7 @@ class JobCommands {
         {.method = "POST", .target = job_target(id) + "/rescale", .body = dumped({{"sizes", sizes}})}, client_);
     if (!job.ok()) return job.status();
     if (command_.json) console_.out(dumped(*job) + "\n");
-    if (!command_.json && !command_.quiet) console_.out(said + " once the input in flight has been written\n");
+    if (command_.is_verbose()) console_.out(said + " once the input in flight has been written\n");
     return Ok();
   }
 
@@ -123,7 +123,7 @@ class JobCommands {
     if (!killed.ok()) return killed.status();
     for (const Json& task : list_in(*killed, "tasks")) {
       if (command_.json) console_.out(dumped(task) + "\n");
-      if (!command_.json && !command_.quiet)
+      if (command_.is_verbose())
         console_.out("killed task " + std::to_string(number_in(task, "task")) + " of stage " +
                      std::to_string(number_in(task, "stage")) + " of " + text_in(task, "job") + " (" +
                      text_in(task, "operator") + "); another process takes its place\n");
@@ -227,10 +227,7 @@ StatusOr<Json> ask_json(io::HttpCall call, ApiClient* client) {
   call.answer_ms = kJobAnswerMs;
   const auto answer = client->send(std::move(call));
   if (!answer.ok()) return answer.status();
-  Json json = read_json(*answer);
-  if (json.is_object()) return json;
-  return make_error(ErrorId::kApiAnswer, "unexpected response from the node: not a JSON object",
-                    {{"next", "check that the node runs the same version"}});
+  return answer_object(*answer);
 }
 
 std::string job_target(const std::string& job) { return "/api/v1/jobs/" + encode_component(job); }

@@ -115,7 +115,7 @@ class Submission {
   uint64_t tuples_in() const { return tuples_in_; }
 
  private:
-  bool moves() const { return !command_.json && !command_.quiet && console_.may_animate(); }
+  bool moves() const { return command_.is_verbose() && console_.may_animate(); }
   bool shows_output() const {
     const bool is_text_file = job_.sink.scheme != "stream" && output_packing(job_.sink) == Packing::kNone;
     return (command_.classic && is_text_file) || (job_.sink.is_stdout() && !local_output_);
@@ -188,7 +188,6 @@ class Submission {
 
   // It chooses the node, because the sources may lie in the cluster.
   Status compile(Query query) {
-    query.emits_changes = !command_.emit.empty();
     if (command_.snapshot)
       query.continue_job(command_.snapshot->job.graph.revision, command_.snapshot->job.definition.get());
     RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
@@ -400,7 +399,7 @@ class Submission {
   StatusOr<int> leave(const Json& job) {
     const std::string id = text_in(job, "job");
     console_.out(command_.json ? dumped(job) + "\n" : id + "\n");
-    if (!command_.json && !command_.quiet) announce(job);
+    if (command_.is_verbose()) announce(job);
     if (flag_in(job, "partial")) return partial_error(job);
     return static_cast<int>(Exit::kOk);
   }
@@ -447,7 +446,7 @@ class Submission {
 
   StatusOr<int> follow(const Json& job) {
     const std::string id = text_in(job, "job"), output = text_in(job, "output");
-    const bool notes = !command_.json && !command_.quiet;
+    const bool notes = command_.is_verbose();
     if (notes) announce(job);
     if (shows_output() && job_.sink.csv) console_.out(table_.header);
     const FollowJob what{.job = job,

@@ -179,7 +179,7 @@ class MachineCommand {
     }
     RS_ASSIGN_OR_RETURN(answer, change("POST", "/api/v1/tokens", dumped(wanted)));
     console_.out((command_.json ? dumped(answer) : text_in(answer, "token")) + "\n");
-    if (!command_.json && !command_.quiet)
+    if (command_.is_verbose())
       console_.err(
           "The token is shown only once. To use it, set RAINSTORM_TOKEN to it, and\nRAINSTORM_NODE to HOST:PORT of a "
           "node's API.\n");
@@ -217,7 +217,7 @@ class MachineCommand {
     RS_ASSIGN_OR_RETURN(answer, change("POST", "/api/v1/key", dumped({{"force", given("--force")}})));
     say(answer,
         "replaced the key on " + names_in(answer, "confirmed") + "; the new one is " + text_in(answer, "key") + "\n");
-    if (!command_.json && !command_.quiet)
+    if (command_.is_verbose())
       console_.err("HTTPS clients that trust the cluster's ca.pem need a new copy of that file.\n");
     return warn_of_missing(answer, "to let a node rejoin, copy the key file to it");
   }

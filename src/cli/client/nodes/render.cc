@@ -2,42 +2,19 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <nlohmann/json.hpp>
 
-#include "base/error.h"
+#include "cli/client/fields.h"
 #include "cli/client/screen.h"
 #include "cli/format.h"
 #include "cli/table.h"
 
 namespace rs {
 namespace {
-using Json = nlohmann::ordered_json;
-constexpr auto kReplace = Json::error_handler_t::replace;
-
-StatusOr<Json> read(std::string_view text) {
-  Json json = Json::parse(text, nullptr, false);
-  if (json.is_object()) return json;
-  return make_error(ErrorId::kApiAnswer, "unexpected response from the node: not a JSON object",
-                    {{"next", "check that the node runs the same version"}});
-}
-
 // A field that is missing, or of another type, shows as nothing: fields are only added, so a newer node has them all.
 std::string text(const Json& object, const char* name) {
   const auto found = object.is_object() ? object.find(name) : object.end();
   if (!object.is_object() || found == object.end()) return {};
-  return found->is_string()      ? found->get<std::string>()
-         : found->is_primitive() ? found->dump(-1, ' ', false, kReplace)
-                                 : "";
-}
-
-uint64_t number(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_number_unsigned() ? found->get<uint64_t>() : 0;
-}
-
-bool is_set(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && *found == true;
+  return found->is_string() ? found->get<std::string>() : found->is_primitive() ? dumped(*found) : "";
 }
 
 const Json& part(const Json& object, const char* name) {
@@ -47,7 +24,7 @@ const Json& part(const Json& object, const char* name) {
 }
 
 std::string pair_text(const Json& protocol) {
-  return "<" + text(protocol, "mode") + ", " + (is_set(protocol, "suspicion") ? "suspect" : "nosuspect") + ">";
+  return "<" + text(protocol, "mode") + ", " + (flag_in(protocol, "suspicion") ? "suspect" : "nosuspect") + ">";
 }
 
 std::string percent_text(const Json& object, const char* name) {
@@ -70,20 +47,20 @@ namespace {
 constexpr size_t kShownGroups = 10;
 
 std::string copying_text(const Json& files) {
-  const uint64_t left = number(files, "copy_bytes"), rate = number(files, "copy_bytes_per_s");
+  const uint64_t left = number_in(files, "copy_bytes"), rate = number_in(files, "copy_bytes_per_s");
   if (left == 0) return {};
   std::string shown = bytes_text(static_cast<double>(left)) + " left";
   if (rate > 0) shown += ", " + bytes_text(static_cast<double>(rate)) + "/s";
-  if (const uint64_t seconds = number(files, "copy_seconds"); seconds > 0)
+  if (const uint64_t seconds = number_in(files, "copy_seconds"); seconds > 0)
     shown += ", about " + duration_text(static_cast<double>(seconds));
   return shown;
 }
 
 std::string disk_text(const Json& disk) {
-  const uint64_t size = number(disk, "bytes"), bad = number(disk, "bad_records");
+  const uint64_t size = number_in(disk, "bytes"), bad = number_in(disk, "bad_records");
   std::string shown = text(disk, "node") + ": ";
   if (size > 0)
-    shown += bytes_text(static_cast<double>(number(disk, "free_bytes"))) + " of " +
+    shown += bytes_text(static_cast<double>(number_in(disk, "free_bytes"))) + " of " +
              bytes_text(static_cast<double>(size)) + " free, ";
   shown += text(disk, "scrubbed_percent") + " % scrubbed";
   if (bad > 0) shown += ", " + count_of(bad, "bad record", "bad records") + " found";
@@ -96,9 +73,9 @@ void add_files(const Json& files, Table* rows) {
   if (files.empty()) return;
   const size_t unwell = part(files, "unwell").size();
   const std::string whole = unwell == 0 ? "all fully replicated" : std::to_string(unwell) + " not fully replicated";
-  rows->push_back({"files", count_of(number(files, "copies"), "replica", "replicas") + " of each; " +
-                                count_of(number(files, "groups"), "placement group", "placement groups") + " in use, " +
-                                whole});
+  rows->push_back({"files", count_of(number_in(files, "copies"), "replica", "replicas") + " of each; " +
+                                count_of(number_in(files, "groups"), "placement group", "placement groups") +
+                                " in use, " + whole});
   if (const std::string copying = copying_text(files); !copying.empty()) rows->push_back({"copying", copying});
   for (const Json& disk : part(files, "disks")) rows->push_back({"disk", disk_text(disk)});
 }
@@ -141,7 +118,7 @@ std::string failed_job_warnings(const Json& jobs) {
 }  // namespace
 
 StatusOr<std::string> nodes_text(std::string_view json) {
-  const auto answer = read(json);
+  const auto answer = answer_object(json);
   if (!answer.ok()) return answer.status();
   Table rows = {{"NAME", "ID", "STATE", "GENERATION", "REFUTATION", "UPDATED"}};
   for (const Json& node : part(*answer, "nodes"))
@@ -151,7 +128,7 @@ StatusOr<std::string> nodes_text(std::string_view json) {
 }
 
 StatusOr<std::string> self_text(std::string_view json) {
-  const auto node = read(json);
+  const auto node = answer_object(json);
   if (!node.ok()) return node.status();
   Table rows;
   for (const char* name : {"name", "id", "uuid", "state", "presence", "refutation", "updated"})
@@ -160,7 +137,7 @@ StatusOr<std::string> self_text(std::string_view json) {
 }
 
 StatusOr<std::string> suspects_text(std::string_view json, bool all) {
-  const auto answer = read(json);
+  const auto answer = answer_object(json);
   if (!answer.ok()) return answer.status();
   const Json& suspects = part(*answer, "suspects");
   if (suspects.empty()) return std::string(all ? "nobody was suspected\n" : "nobody is suspected\n");
@@ -172,24 +149,24 @@ StatusOr<std::string> suspects_text(std::string_view json, bool all) {
 }
 
 StatusOr<std::string> protocol_text(std::string_view json) {
-  const auto answer = read(json);
+  const auto answer = answer_object(json);
   if (!answer.ok()) return answer.status();
   return pair_text(*answer) + "\n";
 }
 
 StatusOr<std::string> drop_text(std::string_view json) {
-  const auto answer = read(json);
+  const auto answer = answer_object(json);
   if (!answer.ok()) return answer.status();
   return percent_text(*answer, "fraction") + "\n";
 }
 
 StatusOr<std::string> status_text(std::string_view json) {
-  const auto answer = read(json);
+  const auto answer = answer_object(json);
   if (!answer.ok()) return answer.status();
   const Json &node = part(*answer, "node"), &counts = part(*answer, "nodes");
   std::string nodes;
   for (const char* state : {"alive", "suspect", "failed", "left"})
-    nodes += (nodes.empty() ? "" : ", ") + std::to_string(number(counts, state)) + " " + state;
+    nodes += (nodes.empty() ? "" : ", ") + std::to_string(number_in(counts, state)) + " " + state;
   Table rows = {{"node", text(node, "name") + " (" + text(node, "id") + "), " + text(node, "state")},
                 {"nodes", nodes},
                 {"protocol", pair_text(part(*answer, "protocol"))},
@@ -208,7 +185,7 @@ StatusOr<std::string> status_text(std::string_view json) {
 }
 
 StatusOr<std::string> config_text(std::string_view json, bool origin) {
-  const auto answer = read(json);
+  const auto answer = answer_object(json);
   if (!answer.ok()) return answer.status();
   Table rows = {{"NAME", "VALUE"}};
   if (origin) rows[0].push_back("ORIGIN");
@@ -220,7 +197,7 @@ StatusOr<std::string> config_text(std::string_view json, bool origin) {
 }
 
 StatusOr<std::string> event_text(std::string_view json) {
-  const auto event = read(json);
+  const auto event = answer_object(json);
   if (!event.ok()) return event.status();
   if (event->contains("missed")) return text(*event, "missed") + " events were missed\n";
   std::string line = text(*event, "time");
@@ -230,25 +207,25 @@ StatusOr<std::string> event_text(std::string_view json) {
 }
 
 StatusOr<std::string> lines_of(std::string_view json, std::string_view name) {
-  const auto answer = read(json);
+  const auto answer = answer_object(json);
   if (!answer.ok()) return answer.status();
   std::string lines;
-  for (const Json& each : part(*answer, std::string(name).c_str())) lines += each.dump(-1, ' ', false, kReplace) + "\n";
+  for (const Json& each : part(*answer, std::string(name).c_str())) lines += dumped(each) + "\n";
   return lines;
 }
 
 StatusOr<std::string> presence_of(std::string_view json) {
-  const auto node = read(json);
+  const auto node = answer_object(json);
   if (!node.ok()) return node.status();
   return text(*node, "presence");
 }
 
 StatusOr<GrepSummary> read_summary(std::string_view json) {
-  const auto answer = read(json);
+  const auto answer = answer_object(json);
   if (!answer.ok()) return answer.status();
-  return GrepSummary{is_set(*answer, "end"),     text(*answer, "node"),
-                     text(*answer, "problem"),   number(*answer, "matches"),
-                     is_set(*answer, "partial"), static_cast<int>(number(*answer, "exit_code"))};
+  return GrepSummary{flag_in(*answer, "end"),     text(*answer, "node"),
+                     text(*answer, "problem"),    number_in(*answer, "matches"),
+                     flag_in(*answer, "partial"), static_cast<int>(number_in(*answer, "exit_code"))};
 }
 
 void EventReader::feed(std::string_view piece, const std::function<void(std::string_view)>& sink) {
