@@ -282,10 +282,9 @@ int Commands::completion() {
 }
 
 Status Commands::write_file(const std::string& path, const std::string& name, std::string_view text) {
-  auto file = LocalOutput::open(path, name, console_, backend_.client);
-  if (!file.ok()) return file.status();
-  RS_RETURN_IF_ERROR(file->write(text));
-  return file->publish();
+  RS_ASSIGN_OR_RETURN(file, LocalOutput::open(path, name, console_, backend_.client));
+  RS_RETURN_IF_ERROR(file.write(text));
+  return file.publish();
 }
 
 std::unique_ptr<ResultDisplay> Commands::take_display() {

@@ -40,19 +40,16 @@ class Dev {
       : invocation_(invocation), console_(console), cluster_(std::move(cluster)) {}
 
   StatusOr<std::string> cluster() {
-    const StatusOr<int> nodes = read_count(invocation_.words[1]);
-    if (!nodes.ok()) return nodes.status();
-    const StatusOr<std::string> program = dev_program();
-    if (!program.ok()) return program.status();
+    RS_ASSIGN_OR_RETURN(nodes, read_count(invocation_.words[1]));
+    RS_ASSIGN_OR_RETURN(program, dev_program());
     const DevMeta wanted = invocation_.meta.empty()     ? DevMeta::kUsual
                            : invocation_.meta == "etcd" ? DevMeta::kEtcd
                                                         : DevMeta::kEmbedded;
-    const auto meta = choose_dev_meta(cluster_, *nodes, wanted, console_.environment);
-    if (!meta.ok()) return meta.status();
-    if (!meta->note.empty() && !invocation_.quiet) console_.err("note: " + meta->note + "\n");
-    if (!invocation_.detach) return attached(*program, *nodes, meta->store);
-    RS_RETURN_IF_ERROR(detach_dev_cluster(cluster_, *program, *nodes, meta->store));
-    return about(*nodes);
+    RS_ASSIGN_OR_RETURN(meta, choose_dev_meta(cluster_, nodes, wanted, console_.environment));
+    if (!meta.note.empty() && !invocation_.quiet) console_.err("note: " + meta.note + "\n");
+    if (!invocation_.detach) return attached(program, nodes, meta.store);
+    RS_RETURN_IF_ERROR(detach_dev_cluster(cluster_, program, nodes, meta.store));
+    return about(nodes);
   }
 
   StatusOr<std::string> act() {
@@ -73,11 +70,10 @@ class Dev {
 
  private:
   StatusOr<std::string> attached(const std::string& program, int nodes, DevMeta store) {
-    const StatusOr<std::unique_ptr<DevCluster>> dev = DevCluster::open(cluster_, program);
-    if (!dev.ok()) return dev.status();
-    RS_RETURN_IF_ERROR((*dev)->start(nodes, store));
+    RS_ASSIGN_OR_RETURN(dev, DevCluster::open(cluster_, program));
+    RS_RETURN_IF_ERROR(dev->start(nodes, store));
     bool told = false;
-    (*dev)->supervise([&] {
+    dev->supervise([&] {
       if (told || !all_see_all(cluster_, dev_names(nodes))) return;
       told = true;
       console_.out(about(nodes));
@@ -104,9 +100,8 @@ class Dev {
 
 StatusOr<std::string> run_dev(const Invocation& invocation, const Console& console) {
   RS_CHECK(!invocation.words.empty(), "an action was read");
-  const auto cluster = find_cluster(invocation.folder, console.environment, console.working_directory);
-  if (!cluster.ok()) return cluster.status();
-  Dev dev(invocation, console, *cluster);
+  RS_ASSIGN_OR_RETURN(cluster, find_cluster(invocation.folder, console.environment, console.working_directory));
+  Dev dev(invocation, console, cluster);
   return invocation.words[0] == "cluster" ? dev.cluster() : dev.act();
 }
 

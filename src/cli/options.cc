@@ -113,22 +113,19 @@ Status read_values(const CommandOptions& raw, const Console& console, RunOptions
   run->program_limits = policy.limits;
   run->retry_for_ms = policy.retry_for_ms;
   if (!raw.rate.empty()) {
-    const auto rate = parse_rate(raw.rate);
-    if (!rate.ok()) return rate.status();
-    run->rate = *rate;
+    RS_ASSIGN_OR_RETURN(rate, parse_rate(raw.rate));
+    run->rate = rate;
   }
   if (!raw.grace.empty()) {
-    const auto grace = parse_duration_ms(raw.grace);
-    if (!grace.ok()) return grace.status();
-    run->grace_ms = *grace;
+    RS_ASSIGN_OR_RETURN(grace, parse_duration_ms(raw.grace));
+    run->grace_ms = grace;
   }
   run->memory_bytes = policy.memory_bytes;
   run->latency_ms = policy.latency_ms;
   run->temp_folder = raw.temp_folder.empty() ? console.environment("TMPDIR").value_or("") : raw.temp_folder;
   if (raw.state.empty()) return Ok();
-  auto folder = state_folder(console, raw.state);
-  if (!folder.ok()) return folder.status();
-  run->state = *std::move(folder);
+  RS_ASSIGN_OR_RETURN(folder, state_folder(console, raw.state));
+  run->state = std::move(folder);
   run->state_name = raw.state;
   return Ok();
 }
@@ -267,11 +264,10 @@ Status read_save(const CommandOptions& raw, Invocation* to) {
   if (raw.save != "-" && !names_job_file(raw.save))
     return make_error(ErrorId::kBadValue, "--save " + raw.save + ": the file name must end in .yaml or .yml",
                       {{"next", "use --save " + raw.save + ".yaml"}});
-  auto text = job_file_text(to->run.job, options);
-  if (!text.ok()) return text.status();
+  RS_ASSIGN_OR_RETURN(text, job_file_text(to->run.job, options));
   to->command = Command::kSave;
   to->save = raw.save;
-  to->saved = *std::move(text);
+  to->saved = std::move(text);
   return Ok();
 }
 
@@ -542,15 +538,14 @@ Status read_node(const CommandOptions& raw, Invocation* to) {
 Status read_dev(const CommandOptions& raw, Invocation* to) {
   constexpr std::array<std::string_view, 6> kActions = {"cluster", "kill", "pause", "resume", "start", "stop"};
   constexpr const char* kForms = "rainstorm dev cluster N | kill NODE | pause NODE | resume NODE | start NODE | stop";
-  const auto action = read_action("dev", raw, kActions, kForms);
-  if (!action.ok()) return action.status();
-  if (raw.words.size() != (*action == "stop" ? 1u : 2u))
-    return usage(*action == "stop"
+  RS_ASSIGN_OR_RETURN(action, read_action("dev", raw, kActions, kForms));
+  if (raw.words.size() != (action == "stop" ? 1u : 2u))
+    return usage(action == "stop"
                      ? "dev stop does not accept arguments"
-                     : "dev " + *action +
-                           (*action == "cluster" ? " requires the number of nodes" : " requires the name of one node"),
+                     : "dev " + action +
+                           (action == "cluster" ? " requires the number of nodes" : " requires the name of one node"),
                  kForms);
-  if (*action != "cluster" && (raw.detach || !raw.meta.empty()))
+  if (action != "cluster" && (raw.detach || !raw.meta.empty()))
     return usage("--detach and --meta apply only to dev cluster", kForms);
   if (!raw.meta.empty() && raw.meta != "etcd" && raw.meta != "embedded")
     return make_error(ErrorId::kBadValue, "--meta " + raw.meta + ": invalid value",

@@ -62,9 +62,8 @@ StatusOr<double> parse_quantity(const Quantity& quantity, std::string_view text)
 StatusOr<double> parse_rate(std::string_view text) { return parse_quantity(kRate, text); }
 
 StatusOr<int64_t> parse_duration_ms(std::string_view text) {
-  const auto value = parse_quantity(kTime, text);
-  if (!value.ok()) return value.status();
-  return std::llround(*value);
+  RS_ASSIGN_OR_RETURN(value, parse_quantity(kTime, text));
+  return std::llround(value);
 }
 
 StatusOr<uint64_t> parse_period_ms(std::string_view text, const char* option) {
@@ -78,9 +77,8 @@ StatusOr<uint64_t> parse_period_ms(std::string_view text, const char* option) {
 StatusOr<uint64_t> parse_size(std::string_view text, const char* option) {
   Quantity size = kSize;
   size.option = option;
-  const auto value = parse_quantity(size, text);
-  if (!value.ok()) return value.status();
-  return static_cast<uint64_t>(*value);
+  RS_ASSIGN_OR_RETURN(value, parse_quantity(size, text));
+  return static_cast<uint64_t>(value);
 }
 
 StatusOr<std::string> state_root(const Console& console) {
@@ -99,8 +97,7 @@ StatusOr<std::string> state_folder(const Console& console, std::string_view name
     return make_error(ErrorId::kBadValue, "--state requires a name or a directory",
                       {{"next", "use --state NAME or --state ./DIR"}});
   if (name.find('/') != std::string_view::npos) return io::absolute_path(name, console.working_directory);
-  auto root = state_root(console);
-  if (!root.ok()) return root.status();
-  return *root + "/" + std::string(name);
+  RS_ASSIGN_OR_RETURN(root, state_root(console));
+  return root + "/" + std::string(name);
 }
 }  // namespace rs

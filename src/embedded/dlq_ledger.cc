@@ -103,11 +103,9 @@ Status write_ledger(const std::string& quarantine, const std::vector<DlqRecord>&
   RS_CHECK(!records.empty(), "an empty ledger has no file");
   const std::string path = ledger_path(quarantine), temporary = path + ".new";
   directory->remove(temporary).IgnoreError();
-  const StatusOr<std::unique_ptr<io::File>> file =
-      directory->open_like(temporary, io::OpenMode::kCreateNew, quarantine);
-  if (!file.ok()) return file.status();
-  for (const DlqRecord& record : records) RS_RETURN_IF_ERROR((*file)->append(encode_dlq_record(record)));
-  RS_RETURN_IF_ERROR((*file)->fdatasync());
+  RS_ASSIGN_OR_RETURN(file, directory->open_like(temporary, io::OpenMode::kCreateNew, quarantine));
+  for (const DlqRecord& record : records) RS_RETURN_IF_ERROR(file->append(encode_dlq_record(record)));
+  RS_RETURN_IF_ERROR(file->fdatasync());
   RS_RETURN_IF_ERROR(directory->rename(temporary, path));
   return directory->sync(io::folder_of(path));
 }

@@ -65,12 +65,11 @@ class LayoutWriter {
     const uint64_t old_branch = move_.before.tasks[before->value].sink.value().branch_id;
     if (sink.mode == SinkMode::kToken)  // Its last token is of this epoch or older.
       return write_synced(now, {.tuples = move_.sink_tuples.at(old_branch), .inbox = {.last = last_}});
-    StatusOr<TaskHistory> history = history_of(old_logs_.in_journal(*before), reader(), &journal_);
-    if (!history.ok()) return history.status();
-    if (!history->synced || history->synced->inbox.last != last_)
+    RS_ASSIGN_OR_RETURN(history, history_of(old_logs_.in_journal(*before), reader(), &journal_));
+    if (!history.synced || history.synced->inbox.last != last_)
       return make_error(ErrorId::kStateDamaged, "the output's log and the stages' logs end at different epochs");
-    history->synced->inbox = {.last = last_};
-    return write_synced(now, *history->synced);
+    history.synced->inbox = {.last = last_};
+    return write_synced(now, *history.synced);
   }
 
  private:
@@ -120,10 +119,9 @@ class LayoutWriter {
   template <class Put>
   Status write(TaskId task, const Put& put) {
     LogContents nothing;
-    const auto log = new_logs_.open(task, move_.writer, &nothing, [] {});
-    if (!log.ok()) return log.status();
+    RS_ASSIGN_OR_RETURN(log, new_logs_.open(task, move_.writer, &nothing, [] {}));
     RS_CHECK(nothing.records.empty(), "a layout has a number that no other had");
-    SectionWriter writer(log->get());
+    SectionWriter writer(log.get());
     RS_RETURN_IF_ERROR(put(&writer));
     writer.end();
     return Ok();
@@ -162,9 +160,8 @@ Status LayoutLogs::forget_others(Incarnation writer) {
     const bool is_of_task = (task.value & kAddedQuarantineLog) < tasks_ || is_added_quarantine_log(task);
     if (task.value < sources_ || (layout_of(task) == layout_ && is_of_task)) continue;
     LogContents contents{.may_stay_on_disk = true};
-    const auto log = journal_.open(task, writer, &contents, [] {});
-    if (!log.ok()) return log.status();
-    if (!contents.records.empty()) (*log)->trim(contents.records.back().position + 1);
+    RS_ASSIGN_OR_RETURN(log, journal_.open(task, writer, &contents, [] {}));
+    if (!contents.records.empty()) log->trim(contents.records.back().position + 1);
   }
   return Ok();
 }
@@ -211,12 +208,11 @@ StatusOr<uint32_t> write_next_layout(LayoutMove move, Journal* journal) {
                         "run its current job, and move it to a new state with rainstorm snapshot --stop; that state "
                         "can be changed again"}});
   RS_CHECK(move.before.sources == move.now.sources, "the sources keep their logs");
-  const StatusOr<TaskHistory> pacer = history_of(move.before.sources[0], move.writer, journal);
-  if (!pacer.ok()) return pacer.status();
-  if (pacer->sources.empty()) return next;  // nothing was committed yet
+  RS_ASSIGN_OR_RETURN(pacer, history_of(move.before.sources[0], move.writer, journal));
+  if (pacer.sources.empty()) return next;  // nothing was committed yet
   const auto before = task_groups(move.before), now = task_groups(move.now);
   RS_CHECK(move.origins.size() == now.size(), "each group was compared");
-  LayoutWriter writer(move, journal, pacer->sources.back().record.epoch, next);
+  LayoutWriter writer(move, journal, pacer.sources.back().record.epoch, next);
   for (uint32_t group = 0; group < now.size(); ++group) {
     const std::optional<uint32_t> origin = move.origins[group];
     const TaskKind kind = move.now.tasks[now[group][0].value].kind;

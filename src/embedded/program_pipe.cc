@@ -32,10 +32,9 @@ class ProgramPipe::Input : public Stream {
   explicit Input(io::Child* child) : child_(child) {}
   Status append(std::string_view bytes) override {
     while (!bytes.empty()) {
-      StatusOr<size_t> taken = child_->write(bytes);
-      if (!taken.ok()) return taken.status();
-      bytes.remove_prefix(*taken);
-      if (*taken == 0) io::nap_ns(kFullPipeNs);
+      RS_ASSIGN_OR_RETURN(taken, child_->write(bytes));
+      bytes.remove_prefix(taken);
+      if (taken == 0) io::nap_ns(kFullPipeNs);
     }
     return Ok();
   }

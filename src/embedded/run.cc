@@ -238,10 +238,8 @@ class EmbeddedRun {
     if (options_.fresh) RS_RETURN_IF_ERROR(cluster_.resolve_sources(&record_));
     if (options_.fresh) RS_RETURN_IF_ERROR(cluster_.check_external(site_.job));
     const bool folder_existed = directory_->stat(*options_.state).ok();
-    StatusOr<std::unique_ptr<StateFolder>> state =
-        StateFolder::lock(*options_.state, random_->next(), directory_.get());
-    if (!state.ok()) return state.status();
-    state_ = *std::move(state);
+    RS_ASSIGN_OR_RETURN(state, StateFolder::lock(*options_.state, random_->next(), directory_.get()));
+    state_ = std::move(state);
     const Status status = resume_or_record_job();
     if (!status.ok() && !holds_job(state_->path(), directory_.get())) {
       state_->remove_lock().IgnoreError();
@@ -253,10 +251,9 @@ class EmbeddedRun {
   Status resume_or_record_job() {
     RS_RETURN_IF_ERROR(outputs_.lock());
     if (options_.fresh) RS_RETURN_IF_ERROR(outputs_.give_up(state_.get()));
-    StatusOr<std::optional<StateJob>> record = state_->job();
-    if (!record.ok()) return record.status();
-    if (!*record) RS_RETURN_IF_ERROR(outputs_.discard(state_.get()));
-    if (*record) return continue_record(**std::move(record));
+    RS_ASSIGN_OR_RETURN(record, state_->job());
+    if (!record) RS_RETURN_IF_ERROR(outputs_.discard(state_.get()));
+    if (record) return continue_record(*std::move(record));
     if (options_.snapshot) RS_RETURN_IF_ERROR(take_rules_of_snapshot());
     RS_RETURN_IF_ERROR(site_.unread_table);
     return record_job(fix_job(nullptr));
@@ -693,9 +690,8 @@ class EmbeddedRun {
     if (state_) {
       RS_RETURN_IF_ERROR(state_->clear_mark(StateMark::kSettled));
       JournalDeps deps{directory_.get(), random_.get(), runner.get(), state_->path()};
-      StatusOr<std::unique_ptr<Journal>> opened = Journal::recover(deps);
-      if (!opened.ok()) return opened.status();
-      journal = *std::move(opened);
+      RS_ASSIGN_OR_RETURN(opened, Journal::recover(deps));
+      journal = std::move(opened);
       logs = std::make_unique<LayoutLogs>(journal.get(), record_.layout, plan_.segments[0]);
       world.logs = logs.get();
       world.start_number = journal->start_number();

@@ -164,9 +164,8 @@ Status RunSite::look_at_stdin(Listed* found) {
   const StatusOr<Packing> packing = file.ok() ? packing_of(**file) : file.status();
   found->packed = packing.ok() && *packing != Packing::kNone;
   if (!options_.state && !found->packed) return Ok();
-  StatusOr<io::FileStat> stat = directory_.stat(*stdin_path_);
-  if (!stat.ok()) return stat.status();
-  found->files.push_back({*stdin_path_, *stat});
+  RS_ASSIGN_OR_RETURN(stat, directory_.stat(*stdin_path_));
+  found->files.push_back({*stdin_path_, stat});
   return Ok();
 }
 

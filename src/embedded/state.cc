@@ -20,16 +20,13 @@ StatusOr<StateInfo> look(const std::string& folder, const std::string& name, io:
                       {{"next", "list the states with rainstorm state ls"}});
   StateInfo info{.name = name, .folder = folder, .line = (*job)->line, .identity = (*job)->identity};
   info.query = (*job)->query;
-  StatusOr<int64_t> holder = holder_of(folder, directory);
-  if (!holder.ok()) return holder.status();
-  info.pid = *holder;
-  StatusOr<std::optional<FinishedRecord>> finished = read_finished_record(folder, directory);
-  if (!finished.ok()) return finished.status();
-  info.status = info.pid != 0 ? "running" : *finished ? "finished" : "stopped";
+  RS_ASSIGN_OR_RETURN(holder, holder_of(folder, directory));
+  info.pid = holder;
+  RS_ASSIGN_OR_RETURN(finished, read_finished_record(folder, directory));
+  info.status = info.pid != 0 ? "running" : finished ? "finished" : "stopped";
   info.epoch = last_epoch(folder, directory);
-  StatusOr<std::vector<std::string>> names = directory->list(folder);
-  if (!names.ok()) return names.status();
-  for (const std::string& file : *names) {
+  RS_ASSIGN_OR_RETURN(names, directory->list(folder));
+  for (const std::string& file : names) {
     StatusOr<io::FileStat> stat = directory->stat(folder + "/" + file);
     if (stat.ok()) info.bytes += stat->size;
   }
@@ -66,20 +63,19 @@ Status remove_state(const std::string& folder) {
     return make_error(ErrorId::kNoState, absl::StrCat("no state in ", folder),
                       {{"next", "list the states with rainstorm state ls"}});
   }
-  StatusOr<std::unique_ptr<StateFolder>> state = StateFolder::lock(folder, io::real_random()->next(), directory.get());
-  if (!state.ok()) return state.status();
-  const StatusOr<std::optional<StateJob>> record = (*state)->job();
+  RS_ASSIGN_OR_RETURN(state, StateFolder::lock(folder, io::real_random()->next(), directory.get()));
+  const StatusOr<std::optional<StateJob>> record = state->job();
   if (record.ok() && *record) remove_kept_result(**record, directory.get());
   // The job that continues a snapshot of this state needs what the other systems keep for it.
   const bool is_handed_over = read_mark(folder, StateMark::kHandedOver, directory.get()).has_value();
-  const bool has_writer = record.ok() && *record && !is_handed_over && !(*state)->finished().value_or(std::nullopt);
+  const bool has_writer = record.ok() && *record && !is_handed_over && !state->finished().value_or(std::nullopt);
   io::remove_lmdb_directory(folder + kViewsDirectory);
-  RS_RETURN_IF_ERROR((*state)->clear());
+  RS_RETURN_IF_ERROR(state->clear());
   for (const StateSink& sink : has_writer ? (*record)->sinks() : std::vector<StateSink>())
     end_external_sink(sink.config, nullptr);
   std::string left;  // A replication slot that stays would fill the server's disk, so the user must hear of it.
   if (has_writer) end_external_sources(**record, [&left](const std::string& why) { left = why; });
-  RS_RETURN_IF_ERROR((*state)->remove_lock());
+  RS_RETURN_IF_ERROR(state->remove_lock());
   directory->remove(folder).IgnoreError();  // it may hold other things
   return left.empty() ? Ok() : make_error(ErrorId::kServerRefused, "removed the state, but " + left);
 }

@@ -72,9 +72,8 @@ Status refuse_foreign(const std::string& folder, const char* name, io::Directory
   StatusOr<std::unique_ptr<io::File>> file = directory->open(folder + name, io::OpenMode::kRead);
   if (!file.ok()) return state_refused(folder, file.status());
   char head[kAnyMark.size()];
-  const StatusOr<io::ReadResult> got = (*file)->read(0, head);
-  if (!got.ok()) return got.status();
-  return kAnyMark.starts_with(std::string_view(head, got->size)) ? Ok() : refused();
+  RS_ASSIGN_OR_RETURN(got, (*file)->read(0, head));
+  return kAnyMark.starts_with(std::string_view(head, got.size)) ? Ok() : refused();
 }
 }  // namespace
 
@@ -195,10 +194,9 @@ StatusOr<std::optional<StateJob>> StateFolder::discarded() {
 std::string StateFolder::late_rows_path(const std::string& folder) { return folder + kLateRows; }
 
 Status StateFolder::clear() {
-  StatusOr<std::vector<std::string>> names = directory_->list(path_);
-  if (!names.ok()) return names.status();
+  RS_ASSIGN_OR_RETURN(names, directory_->list(path_));
   auto remove = [&](auto&& wanted) -> Status {
-    for (const std::string& name : *names) {
+    for (const std::string& name : names) {
       if (wanted("/" + name)) RS_RETURN_IF_ERROR(directory_->remove(path_ + "/" + name));
     }
     return directory_->sync(path_);

@@ -456,9 +456,8 @@ class ConfigReader {
   Status read_file(const std::string& path) {
     const StatusOr<std::string> text = read_whole(path, kMostFileBytes, sources_.directory);
     if (!text.ok()) return fault("could not read the configuration", std::string(text.status().message()));
-    StatusOr<std::vector<FileSetting>> settings = parse_settings(path, *text);
-    if (!settings.ok()) return settings.status();
-    file_ = *std::move(settings);
+    RS_ASSIGN_OR_RETURN(settings, parse_settings(path, *text));
+    file_ = std::move(settings);
     std::vector<std::string_view> known;
     for (const SettingRow& row : setting_rows()) known.push_back(row.name);
     for (const FileSetting& setting : file_) {

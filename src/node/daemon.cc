@@ -145,19 +145,16 @@ class Daemon final : public io::Loop, public StatusService {
 
  private:
   Status open_folder() {
-    StatusOr<NodeConfig> config = read_config(options_.sources);
-    if (!config.ok()) return config.status();
-    config_ = *std::move(config);
+    RS_ASSIGN_OR_RETURN(config, read_config(options_.sources));
+    config_ = std::move(config);
     RS_RETURN_IF_ERROR(resolve_listen(&config_));
     paths_ = config_.cluster.node(config_.name);
     RS_RETURN_IF_ERROR(import_key(config_, directory_.get()));
     RS_RETURN_IF_ERROR(require_key(config_, directory_.get()));
-    StatusOr<ClusterSecrets> secrets = open_secrets(config_.cluster, directory_.get(), random_.get());
-    if (!secrets.ok()) return secrets.status();
-    secrets_ = *std::move(secrets);
-    StatusOr<std::unique_ptr<io::File>> lock = lock_node(paths_, directory_.get());
-    if (!lock.ok()) return lock.status();
-    lock_ = *std::move(lock);
+    RS_ASSIGN_OR_RETURN(secrets, open_secrets(config_.cluster, directory_.get(), random_.get()));
+    secrets_ = std::move(secrets);
+    RS_ASSIGN_OR_RETURN(lock, lock_node(paths_, directory_.get()));
+    lock_ = std::move(lock);
     StatusOr<NodeIdentity> identity = NodeIdentity::open(paths_.folder, directory_.get(), random_.get());
     if (!identity.ok()) return folder_refused(paths_.folder, identity.status());
     identity_.emplace(*std::move(identity));
@@ -237,8 +234,7 @@ class Daemon final : public io::Loop, public StatusService {
 
   Status open_core() {
     const std::string folder = paths_.folder + "/hydfs";
-    const StatusOr<std::string> program = io::own_program();
-    if (!program.ok()) return program.status();
+    RS_ASSIGN_OR_RETURN(program, io::own_program());
     RS_CHECK(meta_ && listens_.port != 0, "others reach a member where it says that it listens");
     RS_ASSIGN_OR_RETURN(own_home, identify_home(paths_, listens_, directory_.get()));
     RS_ASSIGN_OR_RETURN(home, config_.address_changes ? inherit_home(paths_, own_home, directory_.get()) : own_home);
@@ -256,7 +252,7 @@ class Daemon final : public io::Loop, public StatusService {
                  config_.name,
                  paths_.folder + "/tasks",
                  paths_.log_root,
-                 *program,
+                 program,
                  {listens_.kind, listens_.host, config_.first_task_port},
                  config_.last_task_port,
                  config_.cluster.key(),

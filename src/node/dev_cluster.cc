@@ -91,10 +91,9 @@ std::vector<DevCluster::Node> DevCluster::nodes() const {
 
 Status DevCluster::start(int nodes, DevMeta store) {
   RS_CHECK(nodes >= 1 && nodes <= kMostDevNodes && nodes_.empty(), "a cluster is started once");
-  const StatusOr<std::vector<uint16_t>> ports = io::free_ports(static_cast<size_t>(nodes), io::real_random()->next());
-  if (!ports.ok()) return ports.status();
+  RS_ASSIGN_OR_RETURN(ports, io::free_ports(static_cast<size_t>(nodes), io::real_random()->next()));
   for (const std::string& name : dev_names(nodes)) {
-    const io::Endpoint address{io::Endpoint::Kind::kIp4, "127.0.0.1", (*ports)[nodes_.size()]};
+    const io::Endpoint address{io::Endpoint::Kind::kIp4, "127.0.0.1", ports[nodes_.size()]};
     if (seeds_.size() < kSeeds) seeds_.push_back(address);
     nodes_[name].node = {name, address};
   }
@@ -126,9 +125,8 @@ Status DevCluster::launch(const std::string& name) {
                running.node.address.text(), "--join", join, "--files-copies", copies_, "--sql", "127.0.0.1:0"},
       .stderr_path = cluster_.node(name).errors};
   if (etcd_) spec.argv.insert(spec.argv.end(), {"--meta-etcd", DevEtcd::endpoint(cluster_)});
-  StatusOr<std::unique_ptr<io::Child>> child = children_->start(spec);
-  if (!child.ok()) return child.status();
-  running.child = *std::move(child);
+  RS_ASSIGN_OR_RETURN(child, children_->start(spec));
+  running.child = std::move(child);
   running.child->close_stdin();
   return Ok();
 }

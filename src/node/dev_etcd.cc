@@ -81,13 +81,11 @@ void DevEtcd::tend() {
 
 Status DevEtcd::start() {
   RS_RETURN_IF_ERROR(make_durably(folder_, &directory_));
-  StatusOr<std::unique_ptr<io::File>> lock = directory_.open(folder_ + "/lock", io::OpenMode::kCreate);
-  if (!lock.ok()) return lock.status();
-  const StatusOr<int64_t> holder = (*lock)->lock("");
-  if (!holder.ok()) return holder.status();
-  if (*holder != 0) return absl::UnavailableError("the etcd of an earlier cluster is still running");
+  RS_ASSIGN_OR_RETURN(lock, directory_.open(folder_ + "/lock", io::OpenMode::kCreate));
+  RS_ASSIGN_OR_RETURN(holder, lock->lock(""));
+  if (holder != 0) return absl::UnavailableError("the etcd of an earlier cluster is still running");
   StatusOr<std::unique_ptr<io::Child>> child =
-      children_.start({.argv = etcd_words(folder_), .stderr_path = folder_ + "/errors", .stdin_file = lock->get()});
+      children_.start({.argv = etcd_words(folder_), .stderr_path = folder_ + "/errors", .stdin_file = lock.get()});
   if (!child.ok()) return child.status();
   child_ = *std::move(child);
   return Ok();

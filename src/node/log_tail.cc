@@ -18,9 +18,8 @@ StatusOr<uint64_t> start_of_lines(io::File* file, uint64_t* lines) {
   uint64_t seen = 0;
   for (uint64_t end = *size; end > 0;) {
     const uint64_t begin = end - std::min<uint64_t>(end, kBlock);
-    const StatusOr<io::ReadResult> got = file->read(begin, {block.data(), end - begin});
-    if (!got.ok()) return got.status();
-    for (uint64_t at = begin + got->size; at > begin; --at) {
+    RS_ASSIGN_OR_RETURN(got, file->read(begin, {block.data(), end - begin}));
+    for (uint64_t at = begin + got.size; at > begin; --at) {
       const bool last_byte = at == *size;
       if (block[at - begin - 1] != '\n' || last_byte || ++seen < *lines) continue;
       *lines = 0;
@@ -44,9 +43,8 @@ class Tail final : public LogStream {
       if (!part.ok() && (number == 0 || !absl::IsNotFound(part.status()))) return part.status();
       if (!part.ok()) return Ok();
       if (!parts_.empty() && parts_.front().inode == part->inode) continue;  // it was moved aside just now
-      const StatusOr<uint64_t> start = start_of_lines(part->file.get(), &lines);
-      if (!start.ok()) return start.status();
-      part->offset = *start;
+      RS_ASSIGN_OR_RETURN(start, start_of_lines(part->file.get(), &lines));
+      part->offset = start;
       parts_.push_front(*std::move(part));
       if (lines == 0) return Ok();
     }
@@ -85,13 +83,11 @@ class Tail final : public LogStream {
   // The inode is asked before and after the opening: what was opened is what has the number.
   StatusOr<Part> open_part(int number) {
     const std::string path = name(number);
-    const StatusOr<io::FileStat> before = directory_.stat(path);
-    if (!before.ok()) return before.status();
-    StatusOr<std::unique_ptr<io::File>> file = directory_.open(path, io::OpenMode::kRead);
-    if (!file.ok()) return file.status();
+    RS_ASSIGN_OR_RETURN(before, directory_.stat(path));
+    RS_ASSIGN_OR_RETURN(file, directory_.open(path, io::OpenMode::kRead));
     const StatusOr<io::FileStat> after = directory_.stat(path);
-    if (!after.ok() || after->inode != before->inode) return absl::NotFoundError(path + " is being replaced");
-    return Part{*std::move(file), after->inode};
+    if (!after.ok() || after->inode != before.inode) return absl::NotFoundError(path + " is being replaced");
+    return Part{std::move(file), after->inode};
   }
 
   // Whether files came behind the last one, which is read once more to its end first: it may have grown meanwhile.

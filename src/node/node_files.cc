@@ -22,10 +22,9 @@ StatusOr<std::unique_ptr<NodeFiles>> NodeFiles::open(const Options& options, con
                               options.folder,  deps.wake,    options.space};
   const hydfs::StoreOptions sizes{.segment_bytes = segment_bytes(measure(disk.space))};
   hydfs::Recovered found;
-  StatusOr<std::unique_ptr<hydfs::Store>> store = hydfs::Store::open(disk, sizes, &found);
-  if (!store.ok()) return store.status();
+  RS_ASSIGN_OR_RETURN(store, hydfs::Store::open(disk, sizes, &found));
   std::unique_ptr<NodeFiles> files(new NodeFiles(deps));
-  files->store_ = *std::move(store);
+  files->store_ = std::move(store);
   const hydfs::HostOptions host{.node = options.node,
                                 .copies = options.copies,
                                 .room = options.room,

@@ -30,12 +30,9 @@ bool is_address(const std::string& word) {
 }  // namespace
 
 Status ApiClient::choose(Whose whose) {
-  auto cluster = find_cluster(command_.cluster, console_.environment, console_.working_directory);
-  if (!cluster.ok()) return cluster.status();
-  cluster_ = *std::move(cluster);
-  const StatusOr<std::vector<std::string>> found = backend_.node_names(cluster_);
-  if (!found.ok()) return found.status();
-  const std::vector<std::string>& names = *found;
+  RS_ASSIGN_OR_RETURN(cluster, find_cluster(command_.cluster, console_.environment, console_.working_directory));
+  cluster_ = std::move(cluster);
+  RS_ASSIGN_OR_RETURN(names, backend_.node_names(cluster_));
   if (const std::string node = named_node(); !node.empty()) return choose_named(node, names);
   if (names.empty())
     return make_error(
@@ -198,10 +195,9 @@ StatusOr<std::string> ApiClient::ask(const std::string& method, const std::strin
 }
 
 StatusOr<std::string> ApiClient::send(io::HttpCall* wanted, int* status) {
-  auto answer = call(wanted, nullptr, cancelled_);
-  if (!answer.ok()) return answer.status();
-  if (status != nullptr) *status = answer->status;
-  return std::move(answer->body);
+  RS_ASSIGN_OR_RETURN(answer, call(wanted, nullptr, cancelled_));
+  if (status != nullptr) *status = answer.status;
+  return std::move(answer.body);
 }
 
 Status ApiClient::stream(io::HttpCall wanted, const io::HttpReader& reader) {

@@ -156,9 +156,8 @@ class Client {
   template <class Text>
   Status print(const StatusOr<std::string>& json, Text text) {
     if (!json.ok()) return json.status();
-    const auto shown = command_.json ? json : text(*json);
-    if (!shown.ok()) return shown.status();
-    console_.out(*shown);
+    RS_ASSIGN_OR_RETURN(shown, command_.json ? json : text(*json));
+    console_.out(shown);
     return Ok();
   }
 
@@ -175,11 +174,9 @@ class Client {
 
   template <class Text>
   Status show_list(const std::string& target, std::string_view name, Text text) {
-    const auto json = api_.ask("GET", target);
-    if (!json.ok()) return json.status();
-    const auto shown = command_.json ? lines_of(*json, name) : text(*json);
-    if (!shown.ok()) return shown.status();
-    console_.out(*shown);
+    RS_ASSIGN_OR_RETURN(json, api_.ask("GET", target));
+    RS_ASSIGN_OR_RETURN(shown, command_.json ? lines_of(json, name) : text(json));
+    console_.out(shown);
     return Ok();
   }
 
@@ -203,10 +200,9 @@ class Client {
 
   Status drop() {
     if (command_.words.empty()) return show("/api/v1/drop", drop_text);
-    const auto fraction = read_fraction(command_.words[0]);
-    if (!fraction.ok()) return fraction.status();
+    RS_ASSIGN_OR_RETURN(fraction, read_fraction(command_.words[0]));
     JsonObject body;
-    body.real("fraction", *fraction).boolean("all", command_.all);
+    body.real("fraction", fraction).boolean("all", command_.all);
     return print_change(api_.ask("PUT", "/api/v1/drop", body.str()), drop_text);
   }
 
@@ -222,9 +218,8 @@ class Client {
     for (int i = 0; i < kPolls; ++i) {
       const auto self = api_.ask("GET", "/api/v1/node");
       if (!self.ok()) return self.status();
-      const auto presence = presence_of(*self);
-      if (!presence.ok()) return presence.status();
-      if (*presence == wanted) return print_change(self, self_text);
+      RS_ASSIGN_OR_RETURN(presence, presence_of(*self));
+      if (presence == wanted) return print_change(self, self_text);
       backend_.nap(kPollMs);
     }
     return make_error(

@@ -268,9 +268,8 @@ Status parse_client_command(const Words& arguments, ClientCommand* to) {
   Words rest(arguments.begin(), command);
   rest.insert(rest.end(), command + 1, arguments.end());
   const std::string action = take_action(*command, &rest, static_cast<size_t>(command - arguments.begin()));
-  const auto form = find_form(*command, action);
-  if (!form.ok()) return form.status();
-  return read_form(**form, rest, to);
+  RS_ASSIGN_OR_RETURN(form, find_form(*command, action));
+  return read_form(*form, rest, to);
 }
 
 std::string ClientForm::name() const {

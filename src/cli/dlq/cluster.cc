@@ -68,9 +68,8 @@ class ClusterDlq final : public DlqStore {
     Status status = fetch(next_record(), &records);
     for (; status.ok(); status = fetch(next_record(), &records)) ++records_;
     if (error_id(status) != ErrorId::kFileMissing) return status;
-    StatusOr<std::vector<DlqRecord>> ledger = decode_ledger(records);
-    if (!ledger.ok()) return ledger.status();
-    DlqContents contents{.ledger = *std::move(ledger)};
+    RS_ASSIGN_OR_RETURN(ledger, decode_ledger(records));
+    DlqContents contents{.ledger = std::move(ledger)};
     status = fetch(quarantine_name(id_), &contents.rows);
     if (error_id(status) == ErrorId::kFileMissing)
       return make_error(ErrorId::kNoQuarantine, "the cluster has no quarantine for " + id_,

@@ -96,14 +96,13 @@ class DlqCommand {
   Status run() {
     using Kind = ClientCommand::Kind;
     RS_RETURN_IF_ERROR(load());
-    const StatusOr<DlqEntries> chosen = choose();
-    if (!chosen.ok()) return chosen.status();
-    if (command_.kind == Kind::kDlqReplay) return replay(*chosen);
-    if (command_.kind == Kind::kDlqDrop) return drop(*chosen);
+    RS_ASSIGN_OR_RETURN(chosen, choose());
+    if (command_.kind == Kind::kDlqReplay) return replay(chosen);
+    if (command_.kind == Kind::kDlqDrop) return drop(chosen);
     if (command_.kind == Kind::kDlqList && !command_.json) {
-      list(*chosen);
+      list(chosen);
     } else {
-      for (const DlqEntry* entry : *chosen)
+      for (const DlqEntry* entry : chosen)
         console_.out(command_.json ? entry_json(*entry) : command_.raw ? entry->row.line + "\n" : page(*entry));
     }
     if (undelivered_) tell("note: a replay was interrupted; rainstorm dlq replay " + name_ + " completes it");
@@ -116,14 +115,13 @@ class DlqCommand {
   }
 
   Status load() {
-    StatusOr<DlqContents> contents = store_.load();
-    if (!contents.ok()) return contents.status();
-    output_ = contents->job.output;
-    job_ = job_of_ledger(contents->job);
+    RS_ASSIGN_OR_RETURN(contents, store_.load());
+    output_ = contents.job.output;
+    job_ = job_of_ledger(contents.job);
     resolve_local_programs(&job_, console_, files_);
-    in_batches_ = contents->in_batches;
-    const std::vector<JobSpec> versions = versions_of(*contents);
-    for (std::string_view rest = contents->rows; rest.find('\n') != rest.npos;) {
+    in_batches_ = contents.in_batches;
+    const std::vector<JobSpec> versions = versions_of(contents);
+    for (std::string_view rest = contents.rows; rest.find('\n') != rest.npos;) {
       const std::string_view text = rest.substr(0, rest.find('\n'));
       rest.remove_prefix(text.size() + 1);
       std::optional<QuarantineRow> row = parse_quarantine_row(text);
@@ -131,7 +129,7 @@ class DlqCommand {
       const uint32_t stage = current_stage(versions, row->stage);
       entries_.push_back({entries_.size() + 1, hash64(text), *std::move(row), stage});
     }
-    for (const DlqRecord& record : without_withdrawn(contents->ledger)) {
+    for (const DlqRecord& record : without_withdrawn(contents.ledger)) {
       if (std::holds_alternative<DlqDelivered>(record)) undelivered_.reset();
       const auto* decision = std::get_if<DlqDecision>(&record);
       if (decision == nullptr) continue;
@@ -429,10 +427,9 @@ class DlqCommand {
 
   // More lines can be added to an output only if each stage treats each line by itself.
   Status check_appendable(const JobSpec& stages) {
-    const StatusOr<JobPlan> plan = plan_job(stages, {}, {});
-    if (!plan.ok()) return plan.status();
+    RS_ASSIGN_OR_RETURN(plan, plan_job(stages, {}, {}));
     const auto folds = [](const TaskSpec& task) { return task.fold != nullptr; };
-    if (!plan->programs.empty() || std::ranges::any_of(plan->segments[0].tasks, folds))
+    if (!plan.programs.empty() || std::ranges::any_of(plan.segments[0].tasks, folds))
       return cannot_append("a later stage needs all lines at once");
     if (job_.sink.is_view()) return cannot_append("the output is a view");
     if (job_.sink.settings.contains("changes")) return cannot_append("the output is a log of changes");
@@ -445,13 +442,12 @@ class DlqCommand {
   }
 
   Status run_from(uint32_t stage, const DlqEntries& entries, std::string* result) {
-    const StatusOr<JobSpec> stages = stages_from(stage);
-    if (!stages.ok()) return stages.status();
-    if (!prints()) RS_RETURN_IF_ERROR(check_appendable(*stages));
+    RS_ASSIGN_OR_RETURN(stages, stages_from(stage));
+    if (!prints()) RS_RETURN_IF_ERROR(check_appendable(stages));
     // The source drops this mark. Without it, it might take the first line for a mark or for a compressed file.
     std::string lines(kByteOrderMark);
     for (const DlqEntry* entry : entries) absl::StrAppend(&lines, entry->row.line, "\n");
-    const StatusOr<std::string> made = store_.run(*stages, lines);
+    const StatusOr<std::string> made = store_.run(stages, lines);
     if (made.ok()) *result += *made;
     if (!error_id(made.status())) return made.status();
     ErrorReport report = report_of(made.status());
@@ -474,9 +470,8 @@ class DlqCommand {
   Status commit(DlqDecision decision) {
     if (prints()) RS_RETURN_IF_ERROR(print(std::exchange(decision.result, "")));
     if (decision.result.empty()) return store_.record(decision);
-    const StatusOr<uint64_t> size = store_.claim_output();
-    if (!size.ok()) return size.status();
-    decision.offset = *size;
+    RS_ASSIGN_OR_RETURN(size, store_.claim_output());
+    decision.offset = size;
     RS_RETURN_IF_ERROR(store_.record(decision));
     failpoint("dlq.recorded");
     RS_RETURN_IF_ERROR(store_.deliver(decision));

@@ -23,24 +23,21 @@ class LocalDlq final : public DlqStore {
     using Kind = ClientCommand::Kind;
     if (command_.kind == Kind::kDlqReplay || command_.kind == Kind::kDlqDrop)
       RS_RETURN_IF_ERROR(lock(ledger_path(path_), &ledger_lock_));
-    StatusOr<std::vector<DlqRecord>> ledger = read_ledger(path_, &files_);
-    if (!ledger.ok()) return ledger.status();
-    StatusOr<std::string> rows = io::read_whole(path_, SIZE_MAX, &files_);
-    if (!rows.ok()) return rows.status();
-    job_ = job_in(*ledger);
+    RS_ASSIGN_OR_RETURN(ledger, read_ledger(path_, &files_));
+    RS_ASSIGN_OR_RETURN(rows, io::read_whole(path_, SIZE_MAX, &files_));
+    job_ = job_in(ledger);
     least_bytes_ = most_bytes_ = job_.output_bytes;
-    for (const DlqRecord& record : *ledger) track(record);
-    return DlqContents{*std::move(rows), *std::move(ledger), job_, !job_.state.empty()};
+    for (const DlqRecord& record : ledger) track(record);
+    return DlqContents{std::move(rows), std::move(ledger), job_, !job_.state.empty()};
   }
 
   Status record(const DlqRecord& record) override {
     RS_CHECK(ledger_lock_ != nullptr, "one command at a time changes the ledger");
-    StatusOr<std::vector<DlqRecord>> ledger = read_ledger(path_, &files_);
-    if (!ledger.ok()) return ledger.status();
-    if (job_in(*ledger).id != job_.id) return make_error(ErrorId::kReplayRefused, "another job has replaced " + path_);
-    ledger->push_back(record);
+    RS_ASSIGN_OR_RETURN(ledger, read_ledger(path_, &files_));
+    if (job_in(ledger).id != job_.id) return make_error(ErrorId::kReplayRefused, "another job has replaced " + path_);
+    ledger.push_back(record);
     track(record);
-    RS_RETURN_IF_ERROR(write_ledger(path_, *ledger, &files_));
+    RS_RETURN_IF_ERROR(write_ledger(path_, ledger, &files_));
     if (std::holds_alternative<DlqDelivered>(record) || std::holds_alternative<DlqWithdrawn>(record)) {
       remove_state(send_state()).IgnoreError();
       files_.remove(send_state() + ".in").IgnoreError();
@@ -93,18 +90,16 @@ class LocalDlq final : public DlqStore {
   // Writing the same bytes at the same offset can be repeated.
   Status deliver(const DlqDecision& decision) override {
     RS_CHECK(output_lock_ != nullptr, "the output was claimed");
-    const StatusOr<std::unique_ptr<io::File>> file = files_.open(job_.output, io::OpenMode::kReadWrite);
-    if (!file.ok()) return file.status();
+    RS_ASSIGN_OR_RETURN(file, files_.open(job_.output, io::OpenMode::kReadWrite));
     std::string there(decision.result.size(), '\0');
-    const StatusOr<io::ReadResult> read = (*file)->read(decision.offset, there);
-    if (!read.ok()) return read.status();
+    RS_RETURN_IF_ERROR(file->read(decision.offset, there).status());
     // After a power loss, bytes that were not synced may read as NULs.
     const auto is_ours = [](char found, char written) { return found == written || found == '\0'; };
-    if ((*file)->size().value_or(0) < decision.offset ||
+    if (file->size().value_or(0) < decision.offset ||
         !std::equal(there.begin(), there.end(), decision.result.begin(), is_ours))
       return cannot_append(job_.output + " was changed during a replay");
-    RS_RETURN_IF_ERROR((*file)->pwrite(decision.offset, decision.result));
-    return (*file)->fdatasync();
+    RS_RETURN_IF_ERROR(file->pwrite(decision.offset, decision.result));
+    return file->fdatasync();
   }
 
  private:
@@ -117,18 +112,16 @@ class LocalDlq final : public DlqStore {
   }
 
   Status lock(const std::string& path, std::unique_ptr<OutputLock>* held) {
-    StatusOr<std::unique_ptr<OutputLock>> taken = OutputLock::take(path, backend_.random(), &files_);
-    if (!taken.ok()) return taken.status();
-    *held = *std::move(taken);
+    RS_ASSIGN_OR_RETURN(taken, OutputLock::take(path, backend_.random(), &files_));
+    *held = std::move(taken);
     return Ok();
   }
 
   Status write_scratch(const std::string& path, const std::string& bytes) {
     files_.remove(path).IgnoreError();
-    const StatusOr<std::unique_ptr<io::File>> file = files_.open_like(path, io::OpenMode::kCreateNew, path_);
-    if (!file.ok()) return file.status();
-    RS_RETURN_IF_ERROR((*file)->append(bytes));
-    RS_RETURN_IF_ERROR((*file)->fdatasync());
+    RS_ASSIGN_OR_RETURN(file, files_.open_like(path, io::OpenMode::kCreateNew, path_));
+    RS_RETURN_IF_ERROR(file->append(bytes));
+    RS_RETURN_IF_ERROR(file->fdatasync());
     return files_.sync(io::folder_of(path));
   }
 

@@ -25,13 +25,11 @@ class RecordReader {
   StatusOr<std::string> read(const Slot& slot) {
     if (!file_ || segment_ != slot.segment) {
       segment_ = slot.segment;
-      auto opened = directory_.open(journal::segment_path(folder_, segment_), io::OpenMode::kRead);
-      if (!opened.ok()) return opened.status();
-      file_ = *std::move(opened);
+      RS_ASSIGN_OR_RETURN(opened, directory_.open(journal::segment_path(folder_, segment_), io::OpenMode::kRead));
+      file_ = std::move(opened);
     }
     std::string bytes(slot.bytes, '\0');
-    const auto filled = journal::fill(file_.get(), slot.offset, bytes);
-    if (!filled.ok()) return filled.status();
+    RS_RETURN_IF_ERROR(journal::fill(file_.get(), slot.offset, bytes).status());
     if (crc32c(bytes) == slot.crc) return bytes;
     const std::string path = journal::segment_path(folder_, segment_);
     return make_error(ErrorId::kJournalDamaged, "a journal record was damaged while the job was running",
@@ -87,11 +85,10 @@ Journal::Journal(const JournalDeps& deps, const JournalOptions& options, uint64_
 }
 
 StatusOr<std::unique_ptr<Journal>> Journal::recover(const JournalDeps& deps, const JournalOptions& options) {
-  auto recovered = journal::read_journal(*deps.directory, deps.folder);
-  if (!recovered.ok()) return recovered.status();
-  const uint64_t state = recovered->last == 0 ? deps.random->next() : recovered->state;
+  RS_ASSIGN_OR_RETURN(recovered, journal::read_journal(*deps.directory, deps.folder));
+  const uint64_t state = recovered.last == 0 ? deps.random->next() : recovered.state;
   std::unique_ptr<Journal> journal(new Journal(deps, options, state));
-  RS_RETURN_IF_ERROR(journal->begin(*std::move(recovered)));
+  RS_RETURN_IF_ERROR(journal->begin(std::move(recovered)));
   return journal;
 }
 
@@ -107,11 +104,10 @@ Status Journal::begin(journal::Recovered recovered) {
                                               std::string_view(group).substr(journal::kGroupHeaderBytes)));
     offset += journal::padded(group.size());
   }
-  auto index = recovered.gathered.finish();
-  if (!index.ok()) return index.status();
+  RS_ASSIGN_OR_RETURN(index, recovered.gathered.finish());
   counts_.rewritten = groups.size();
   counts_.tail_was_cut = recovered.tail_was_cut;
-  for (std::string& group : index->table()) groups.push_back(std::move(group));
+  for (std::string& group : index.table()) groups.push_back(std::move(group));
   // The last segment may have been renamed by a start that died before its name was durable: were the new name durable
   // first, a power loss could take the old one alone.
   RS_RETURN_IF_ERROR(deps_.directory->sync(deps_.folder));
@@ -119,7 +115,7 @@ Status Journal::begin(journal::Recovered recovered) {
   ++counts_.segments;
   start_number_ = number;
   first_ = recovered.first == 0 ? number : recovered.first;
-  queue_.adopt(*std::move(index), number);
+  queue_.adopt(std::move(index), number);
   return Ok();
 }
 
@@ -202,18 +198,16 @@ Status Journal::carry() {
   std::string group = journal::empty_group();
   std::vector<LiveRecord> records = queue_.live_records(first_);
   for (auto& [task, position, slot] : records) {
-    const auto bytes = reader.read(slot);
-    if (!bytes.ok()) return bytes.status();
-    journal::put_record(&group, task, position, slot.writer, *bytes);
-    slot.offset = group.size() - bytes->size();
+    RS_ASSIGN_OR_RETURN(bytes, reader.read(slot));
+    journal::put_record(&group, task, position, slot.writer, bytes);
+    slot.offset = group.size() - bytes.size();
   }
-  const auto place = commit(std::move(group));
-  if (!place.ok()) return place.status();
+  RS_ASSIGN_OR_RETURN(place, commit(std::move(group)));
   for (LiveRecord& record : records) {
-    record.slot.segment = place->segment;
-    record.slot.offset += place->offset;
+    record.slot.segment = place.segment;
+    record.slot.offset += place.offset;
   }
-  queue_.carried(records, place->segment);
+  queue_.carried(records, place.segment);
   counts_.carried += records.size();
   return Ok();
 }
@@ -255,9 +249,8 @@ StatusOr<std::vector<LogRecord>> Journal::read(const TaskIndex& index, bool may_
       records.push_back({position, "", std::make_shared<StoredRecord>(this, index.row.task, position, slot.bytes)});
       continue;
     }
-    auto bytes = reader.read(slot);
-    if (!bytes.ok()) return bytes.status();
-    records.push_back({position, *std::move(bytes)});
+    RS_ASSIGN_OR_RETURN(bytes, reader.read(slot));
+    records.push_back({position, std::move(bytes)});
   }
   return records;
 }

@@ -27,15 +27,14 @@ Status read_closed(SegmentReader* segment, uint64_t end, Gathered* gathered) {
   const SegmentHeader& header = segment->header();
   uint64_t at = kHeaderBytes;
   while (at < end) {
-    auto group = segment->group(at);
-    if (!group.ok()) return group.status();
-    if (!group->has_value()) {
+    RS_ASSIGN_OR_RETURN(group, segment->group(at));
+    if (!group.has_value()) {
       return damaged("a group inside the journal is damaged or missing", at_offset(*segment, at),
                      "a complete group: it was durable before the next segment was started",
                      "a wrong checksum or length");
     }
-    RS_RETURN_IF_ERROR(gathered->add(segment->path(), {header.state, header.number, at}, (*group)->payload));
-    at = (*group)->end;
+    RS_RETURN_IF_ERROR(gathered->add(segment->path(), {header.state, header.number, at}, group->payload));
+    at = group->end;
   }
   if (at == end) return Ok();
   return damaged("two segments contradict each other", at_offset(*segment, at), absl::StrCat("an end at ", end),
@@ -56,13 +55,12 @@ class OpenSegment {
     durable_ = std::max<uint64_t>(kHeaderBytes, segment_.header().born_end);
     uint64_t at = kHeaderBytes;
     while (true) {
-      auto group = segment_.group(at);
-      if (!group.ok()) return group.status();
-      if (!group->has_value()) break;
+      RS_ASSIGN_OR_RETURN(group, segment_.group(at));
+      if (!group.has_value()) break;
       unsynced_.push_back({at, std::exchange(spare_, {})});
-      unsynced_.back().group.assign(empty_group()).append((*group)->payload);
-      RS_RETURN_IF_ERROR(believe(std::max(durable_, (*group)->synced)));
-      at = (*group)->end;
+      unsynced_.back().group.assign(empty_group()).append(group->payload);
+      RS_RETURN_IF_ERROR(believe(std::max(durable_, group->synced)));
+      at = group->end;
     }
     RS_RETURN_IF_ERROR(judge(at));
     if (broken(Variant::kActOnUnsyncedTail)) RS_RETURN_IF_ERROR(believe(at));
@@ -89,18 +87,16 @@ class OpenSegment {
 
   // What stops the reading at `end`?
   Status judge(uint64_t end) {
-    auto blank = segment_.blank_from(end);
-    if (!blank.ok()) return blank.status();
+    RS_ASSIGN_OR_RETURN(blank, segment_.blank_from(end));
     if (end < durable_) {
       return damaged("a group at the start of a segment is damaged or missing", at_offset(segment_, end),
                      absl::StrCat("complete groups up to ", durable_), "a wrong checksum or length");
     }
-    if (*blank) return Ok();
-    auto later = segment_.later_than_durable(end);
-    if (!later.ok()) return later.status();
-    if (later->has_value()) {
+    if (blank) return Ok();
+    RS_ASSIGN_OR_RETURN(later, segment_.later_than_durable(end));
+    if (later.has_value()) {
       return damaged("a group inside the journal is damaged", at_offset(segment_, end),
-                     absl::StrCat("a complete group: the intact one at ", **later, " was written after it was durable"),
+                     absl::StrCat("a complete group: the intact one at ", *later, " was written after it was durable"),
                      "a wrong checksum or length");
     }
     out_.tail_was_cut = true;
@@ -119,10 +115,9 @@ class OpenSegment {
 };
 
 StatusOr<std::vector<uint64_t>> list_segments(io::Directory& directory, const std::string& folder) {
-  auto names = directory.list(folder);
-  if (!names.ok()) return names.status();
+  RS_ASSIGN_OR_RETURN(names, directory.list(folder));
   std::vector<uint64_t> numbers;
-  for (const std::string& name : *names)
+  for (const std::string& name : names)
     if (auto number = segment_number(name)) numbers.push_back(*number);
   std::sort(numbers.begin(), numbers.end());
   for (size_t i = 1; i < numbers.size(); ++i) {
@@ -218,12 +213,11 @@ StatusOr<Index> Gathered::finish() {
 }
 
 StatusOr<Recovered> read_journal(io::Directory& directory, const std::string& folder) {
-  auto numbers = list_segments(directory, folder);
-  if (!numbers.ok()) return numbers.status();
+  RS_ASSIGN_OR_RETURN(numbers, list_segments(directory, folder));
   Recovered out;
-  if (numbers->empty()) return out;
-  out.first = numbers->front();
-  out.last = numbers->back();
+  if (numbers.empty()) return out;
+  out.first = numbers.front();
+  out.last = numbers.back();
   auto next = SegmentReader::open(directory, folder, out.first);
   if (!next.ok()) return next.status();
   out.state = next->header().state;

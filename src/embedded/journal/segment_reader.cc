@@ -29,22 +29,18 @@ StatusOr<size_t> fill(io::File* file, uint64_t offset, std::span<char> to) {
 
 StatusOr<SegmentReader> SegmentReader::open(io::Directory& directory, const std::string& folder, uint64_t number) {
   std::string path = segment_path(folder, number);
-  auto file = directory.open(path, io::OpenMode::kRead);
-  if (!file.ok()) return file.status();
-  auto size = (*file)->size();
-  if (!size.ok()) return size.status();
-  SegmentReader reader(*std::move(file), *size, std::move(path));
-  auto head = reader.view(0, kHeaderBytes);
-  if (!head.ok()) return head.status();
-  auto header = decode_header(*head, reader.path_);
-  if (!header.ok()) return header.status();
-  if (header->number != number) {
+  RS_ASSIGN_OR_RETURN(file, directory.open(path, io::OpenMode::kRead));
+  RS_ASSIGN_OR_RETURN(size, file->size());
+  SegmentReader reader(std::move(file), size, std::move(path));
+  RS_ASSIGN_OR_RETURN(head, reader.view(0, kHeaderBytes));
+  RS_ASSIGN_OR_RETURN(header, decode_header(head, reader.path_));
+  if (header.number != number) {
     return make_error(ErrorId::kJournalDamaged, "a segment's file name does not match its header",
                       {{"where", reader.path_},
                        {"expected", absl::StrCat("segment ", number)},
-                       {"found", absl::StrCat("segment ", header->number)}});
+                       {"found", absl::StrCat("segment ", header.number)}});
   }
-  reader.header_ = *header;
+  reader.header_ = header;
   return reader;
 }
 
@@ -60,9 +56,8 @@ StatusOr<std::string_view> SegmentReader::view(uint64_t offset, size_t length) {
     const uint64_t wanted = std::min<uint64_t>(std::max(length, kReadBytes), size_ - std::min(size_, offset));
     if (buffer_.size() < wanted) buffer_.resize(wanted);
     if (wanted > kept) {
-      const auto filled = fill(file_.get(), offset + kept, std::span(buffer_).subspan(kept, wanted - kept));
-      if (!filled.ok()) return filled.status();
-      window_bytes_ += *filled;
+      RS_ASSIGN_OR_RETURN(filled, fill(file_.get(), offset + kept, std::span(buffer_).subspan(kept, wanted - kept)));
+      window_bytes_ += filled;
     }
   }
   const std::string_view window(buffer_.data(), window_bytes_);
@@ -70,39 +65,34 @@ StatusOr<std::string_view> SegmentReader::view(uint64_t offset, size_t length) {
 }
 
 StatusOr<std::optional<Group>> SegmentReader::group(uint64_t offset) {
-  auto head = view(offset, kGroupHeaderBytes);
-  if (!head.ok()) return head.status();
-  const size_t size = group_bytes(*head);
+  RS_ASSIGN_OR_RETURN(head, view(offset, kGroupHeaderBytes));
+  const size_t size = group_bytes(head);
   if (size == 0) return std::nullopt;
-  auto bytes = view(offset, size);
-  if (!bytes.ok()) return bytes.status();
-  return parse_group(*bytes, {header_.state, header_.number, offset});
+  RS_ASSIGN_OR_RETURN(bytes, view(offset, size));
+  return parse_group(bytes, {header_.state, header_.number, offset});
 }
 
 StatusOr<bool> SegmentReader::blank_from(uint64_t offset) {
   while (true) {
-    auto bytes = view(offset, kMaxGroupBytes);
-    if (!bytes.ok()) return bytes.status();
-    if (bytes->empty()) return true;
-    if (bytes->find_first_not_of('\0') != std::string_view::npos) return false;
-    offset += bytes->size();
+    RS_ASSIGN_OR_RETURN(bytes, view(offset, kMaxGroupBytes));
+    if (bytes.empty()) return true;
+    if (bytes.find_first_not_of('\0') != std::string_view::npos) return false;
+    offset += bytes.size();
   }
 }
 
 StatusOr<std::optional<uint64_t>> SegmentReader::later_than_durable(uint64_t offset) {
   RS_CHECK(offset % kAlign == 0, "groups begin at multiples of kAlign");
   for (uint64_t from = offset + kAlign;;) {
-    auto bytes = view(from, kMaxGroupBytes);
-    if (!bytes.ok()) return bytes.status();
-    if (bytes->empty()) return std::nullopt;
+    RS_ASSIGN_OR_RETURN(bytes, view(from, kMaxGroupBytes));
+    if (bytes.empty()) return std::nullopt;
     std::vector<uint64_t> candidates;
-    for (size_t i = 0; i < bytes->size(); i += kAlign)
-      if (may_begin_group(bytes->substr(i))) candidates.push_back(from + i);
-    from += padded(bytes->size());
+    for (size_t i = 0; i < bytes.size(); i += kAlign)
+      if (may_begin_group(bytes.substr(i))) candidates.push_back(from + i);
+    from += padded(bytes.size());
     for (uint64_t at : candidates) {
-      auto found = group(at);
-      if (!found.ok()) return found.status();
-      if (found->has_value() && (*found)->synced > offset) return at;
+      RS_ASSIGN_OR_RETURN(found, group(at));
+      if (found.has_value() && found->synced > offset) return at;
     }
   }
 }

@@ -75,13 +75,12 @@ class Upload final : public FileUpload {
   }
 
   Status resume() {
-    const auto ticket = ticket_of(order_.ticket, order_.name);
-    if (!ticket.ok()) return ticket.status();
+    RS_ASSIGN_OR_RETURN(ticket, ticket_of(order_.ticket, order_.name));
     const uint64_t parts = order_.from / hydfs::kMaxPayloadBytes;
-    if (ticket->creates != creates() || order_.from % hydfs::kMaxPayloadBytes != 0 || parts > INT32_MAX)
+    if (ticket.creates != creates() || order_.from % hydfs::kMaxPayloadBytes != 0 || parts > INT32_MAX)
       return make_error(ErrorId::kApiRequest,
                         "an upload must be resumed with the same operation, at a multiple of 1 MiB");
-    make_writer(*ticket);
+    make_writer(ticket);
     writer_->resume(static_cast<uint32_t>(parts));
     begin_writing();
     return Ok();

@@ -11,9 +11,8 @@ Status JobChildren::start(const ProcessOrder& order, const TaskStart& start, std
   RS_CHECK(std::none_of(running_.begin(), running_.end(), [&](const Running& each) { return each.order == order; }),
            "an incarnation is started at most once");
   io::ChildSpec spec{.argv = {own_path_, "task"}, .stderr_path = start.log};
-  StatusOr<std::unique_ptr<io::Child>> child = children_.start(spec);
-  if (!child.ok()) return child.status();
-  running_.push_back({order, *std::move(child), encode_start(start), std::move(log), start.directory});
+  RS_ASSIGN_OR_RETURN(child, children_.start(spec));
+  running_.push_back({order, std::move(child), encode_start(start), std::move(log), start.directory});
   return Ok();
 }
 

@@ -52,9 +52,8 @@ void LayoutChange::begin() {
 Status LayoutChange::plan(const SubmittedJob& job) {
   planned_ = job;
   for (const auto& [stage, tasks] : sizes_) {
-    StatusOr<SubmittedJob> next = with_tasks(planned_, stage, tasks, seen_.output);
-    if (!next.ok()) return next.status();
-    planned_ = *std::move(next);
+    RS_ASSIGN_OR_RETURN(next, with_tasks(planned_, stage, tasks, seen_.output));
+    planned_ = std::move(next);
   }
   planned_.former = seen_.next ? job.former : group_sizes(job.graph);  // a layout that never ran has no logs
   planned_.origins.clear();

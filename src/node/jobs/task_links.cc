@@ -15,8 +15,7 @@ Status TaskLinks::open(std::shared_ptr<const SubmittedJob> submitted, const JobR
   RS_CHECK(job.oldest.value > 0, "0 stands for a process that has not reported yet");
   job.network = deps_.network(*job.job);
   RS_CHECK(job.network != nullptr, "each job has a network, with a key of its own");
-  const StatusOr<io::Endpoint> listens = job.network->listen(at);
-  if (!listens.ok()) return listens.status();
+  RS_RETURN_IF_ERROR(job.network->listen(at).status());
   jobs_.emplace(id, std::move(job));
   return Ok();
 }

@@ -90,9 +90,8 @@ Status ApiServer::listen(const io::Endpoint& at) {
 Status ApiServer::listen_at_all(const NodeConfig& config) {
   std::vector<io::Endpoint> wanted;
   for (const io::Endpoint& given : config.api) {
-    const StatusOr<std::vector<io::Endpoint>> found = api_addresses(given);
-    if (!found.ok()) return found.status();
-    for (const io::Endpoint& at : *found)
+    RS_ASSIGN_OR_RETURN(found, api_addresses(given));
+    for (const io::Endpoint& at : found)
       if (std::ranges::count(wanted, at) == 0) wanted.push_back(at);
   }
   for (const io::Endpoint& at : wanted) {

@@ -172,28 +172,26 @@ void Judge::note(char letter) {
 Status Judge::long_option(std::string_view word) {
   const size_t equals = word.find('=');
   const bool has_value = equals != std::string_view::npos;
-  const StatusOr<Option> option = find_name(std::string(word.substr(2, has_value ? equals - 2 : equals)));
-  if (!option.ok()) return option.status();
-  if (option->refusal) return refused_option(absl::StrCat("--", option->name), option->refusal);
-  if (option->takes == Takes::kNothing && has_value)
-    return refused_option(absl::StrCat("--", option->name, " takes no value"));
-  if (option->takes == Takes::kValue && !has_value) {
-    if (rest_.empty()) return refused_option(absl::StrCat("--", option->name, " needs a value"));
+  RS_ASSIGN_OR_RETURN(option, find_name(std::string(word.substr(2, has_value ? equals - 2 : equals))));
+  if (option.refusal) return refused_option(absl::StrCat("--", option.name), option.refusal);
+  if (option.takes == Takes::kNothing && has_value)
+    return refused_option(absl::StrCat("--", option.name, " takes no value"));
+  if (option.takes == Takes::kValue && !has_value) {
+    if (rest_.empty()) return refused_option(absl::StrCat("--", option.name, " needs a value"));
     command_.words.push_back(rest_.front());
     rest_ = rest_.subspan(1);
   }
-  note(option->letter);
+  note(option.letter);
   return Ok();
 }
 
 // -ivA3: the first letter that takes a value takes the rest of the word, or the next one.
 Status Judge::letters(std::string_view word) {
   for (size_t i = 1; i < word.size(); ++i) {
-    const StatusOr<Option> option = find_letter(word[i]);
-    if (!option.ok()) return option.status();
-    if (option->refusal) return refused_option(absl::StrCat("-", std::string(1, word[i])), option->refusal);
-    note(option->letter);
-    if (option->takes != Takes::kValue) continue;
+    RS_ASSIGN_OR_RETURN(option, find_letter(word[i]));
+    if (option.refusal) return refused_option(absl::StrCat("-", std::string(1, word[i])), option.refusal);
+    note(option.letter);
+    if (option.takes != Takes::kValue) continue;
     if (i + 1 == word.size()) {
       if (rest_.empty()) return refused_option(absl::StrCat("-", std::string(1, word[i]), " needs a value"));
       command_.words.push_back(rest_.front());

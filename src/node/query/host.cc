@@ -108,14 +108,13 @@ void QueryHost::hear(const Dialled& from, const io::Frame& frame) {
 
 // What is not OK ends the connection.
 Status QueryHost::serve(io::ConnectionId connection, const io::Frame& frame) {
-  const auto message = decode(frame);
-  if (!message.ok()) return message.status();
+  RS_ASSIGN_OR_RETURN(message, decode(frame));
   const auto answer = answers_.find(connection);
-  if (const auto* room = std::get_if<GrepRoom>(&*message)) {
+  if (const auto* room = std::get_if<GrepRoom>(&message)) {
     if (answer != answers_.end()) answer->second.room(room->bytes);  // else it crossed with our end
     return Ok();
   }
-  const auto* ask = std::get_if<GrepAsk>(&*message);
+  const auto* ask = std::get_if<GrepAsk>(&message);
   if (!ask || answer != answers_.end())
     return absl::FailedPreconditionError("only one query is allowed per connection");
   if (answers_.size() >= kMostAnswers) {

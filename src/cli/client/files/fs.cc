@@ -103,9 +103,8 @@ class Files {
   }
 
   Status stat(const std::string& name) {
-    const auto file = client_.send({.target = path_of(name), .answer_ms = kAnswerMs});
-    if (!file.ok()) return file.status();
-    console_.out(command_.json ? *file : file_text(*file));
+    RS_ASSIGN_OR_RETURN(file, client_.send({.target = path_of(name), .answer_ms = kAnswerMs}));
+    console_.out(command_.json ? file : file_text(file));
     return Ok();
   }
 
@@ -135,12 +134,11 @@ class Files {
   StatusOr<int> settle() {
     RS_CHECK(command_.words.size() == 2, "the parser asks for a name and a ticket");
     const std::string& name = command_.words[0];
-    const StatusOr<bool> written = settle_upload(name, command_.words[1], &client_);
-    if (!written.ok()) return written.status();
+    RS_ASSIGN_OR_RETURN(written, settle_upload(name, command_.words[1], &client_));
     if (command_.json)
-      console_.out(dumped({{"name", name}, {"written", *written}}) + "\n");
+      console_.out(dumped({{"name", name}, {"written", written}}) + "\n");
     else
-      console_.out(*written ? "written\n" : "not written\n");
+      console_.out(written ? "written\n" : "not written\n");
     return static_cast<int>(Exit::kOk);
   }
 

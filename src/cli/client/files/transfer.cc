@@ -71,11 +71,9 @@ class Transfer {
   Status put() {
     RS_CHECK(command_.words.size() == 2, "the parser asks for both ends");
     const std::string &local = command_.words[0], &name = command_.words[1];
-    auto input = LocalInput::open(local, console_, backend_);
-    if (!input.ok()) return input.status();
-    const auto done = send({.kind = "create", .name = name}, &*input, &client_);
-    if (!done.ok()) return done.status();
-    tell(*done, "created " + name);
+    RS_ASSIGN_OR_RETURN(input, LocalInput::open(local, console_, backend_));
+    RS_ASSIGN_OR_RETURN(done, send({.kind = "create", .name = name}, &input, &client_));
+    tell(done, "created " + name);
     return Ok();
   }
 
@@ -94,11 +92,9 @@ class Transfer {
     if (!command_.via.empty()) return append_via(name, locals);
     RS_RETURN_IF_ERROR(choose_patiently(&client_));
     for (const std::string& local : locals) {
-      auto input = LocalInput::open(local, console_, backend_);
-      if (!input.ok()) return input.status();
-      const auto done = send({.kind = "append", .name = name}, &*input, &client_);
-      if (!done.ok()) return done.status();
-      tell(*done, "appended " + local + " to " + name);
+      RS_ASSIGN_OR_RETURN(input, LocalInput::open(local, console_, backend_));
+      RS_ASSIGN_OR_RETURN(done, send({.kind = "append", .name = name}, &input, &client_));
+      tell(done, "appended " + local + " to " + name);
     }
     return Ok();
   }
@@ -121,9 +117,8 @@ class Transfer {
       Part& part = parts.emplace_back();
       part.local = locals[i];
       part.node = command_.via[i % command_.via.size()];
-      auto input = LocalInput::open(part.local, console_, backend_);
-      if (!input.ok()) return input.status();
-      part.input.emplace(*std::move(input));
+      RS_ASSIGN_OR_RETURN(input, LocalInput::open(part.local, console_, backend_));
+      part.input.emplace(std::move(input));
       part.command = command_;
       part.command.node = part.node;
       ApiClient& client = clients.emplace_back(part.command, console_, backend_);
@@ -152,12 +147,11 @@ class Transfer {
 
   // The answer is read byte by byte, so that Ctrl-C is noticed and the shell's next line stays unread.
   StatusOr<bool> confirm(const std::string& question) {
-    auto input = LocalInput::open("-", console_, backend_);
-    if (!input.ok()) return input.status();
+    RS_ASSIGN_OR_RETURN(input, LocalInput::open("-", console_, backend_));
     console_.err(question + " [y/N] ");
     std::string answer;
     while (!answer.ends_with('\n')) {
-      const auto byte = input->read(1, cancelled_);
+      const auto byte = input.read(1, cancelled_);
       if (!byte.ok() || byte->empty()) console_.err("\n");
       if (!byte.ok()) return byte.status();
       if (byte->empty()) return false;
@@ -230,9 +224,8 @@ class Transfer {
   Status print(const std::string& name, const std::string& parameters) {
     ContentCall call{.name = name, .parameters = parameters};
     call.bytes = [this](std::string_view bytes) { return console_.out(bytes), Ok(); };
-    const auto head = download(call, &client_);
-    if (!head.ok()) return head.status();
-    if (command_.json && command_.kind != Kind::kTail) console_.err(head->file + "\n");  // data is on standard output
+    RS_ASSIGN_OR_RETURN(head, download(call, &client_));
+    if (command_.json && command_.kind != Kind::kTail) console_.err(head.file + "\n");  // data is on standard output
     return Ok();
   }
 
@@ -244,9 +237,8 @@ class Transfer {
     const bool number = read.ec == std::errc() && read.ptr == given.data() + given.size();
     if (!given.empty() && (!number || lines > kMostLines))
       return make_error(ErrorId::kBadValue, "--lines " + given + ": expected a number up to 1,000,000");
-    const auto from = start_of_last(command_.words[0], lines);
-    if (!from.ok()) return from.status();
-    return print(command_.words[0], "from=" + std::to_string(*from) + (command_.follow ? "&follow=true" : ""));
+    RS_ASSIGN_OR_RETURN(from, start_of_last(command_.words[0], lines));
+    return print(command_.words[0], "from=" + std::to_string(from) + (command_.follow ? "&follow=true" : ""));
   }
 
   // Where the last lines begin: more and more of the end is looked at, and nothing of it is kept.
@@ -264,8 +256,7 @@ class Transfer {
         at += bytes.size();
         return Ok();
       };
-      const auto head = download(call, &client_);
-      if (!head.ok()) return head.status();
+      RS_RETURN_IF_ERROR(download(call, &client_).status());
       RS_CHECK(at >= first && begins.size() <= lines + 1, "no more is kept than is asked for");
       const bool open_end = begins.empty() || begins.back() != at;  // the last line has no line end yet
       const uint64_t wanted = lines + (open_end ? 0 : 1);

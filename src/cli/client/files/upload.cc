@@ -171,11 +171,10 @@ class Upload {
     const Json body = {{"pieces", session_.pieces}, {"bytes", session_.bytes}, {"crc32c", crc}};
     io::HttpCall call{.method = "POST", .target = session_.target + "/commit", .body = body.dump()};
     session_.committing = true;
-    const auto answer = ask_until_done(&call);
-    if (!answer.ok()) return answer.status();
-    if (!has(*answer, "file")) return no_upload_answer();
-    done_.file = dumped((*answer)["file"]);
-    done_.offset = number_in(*answer, "offset");
+    RS_ASSIGN_OR_RETURN(answer, ask_until_done(&call));
+    if (!has(answer, "file")) return no_upload_answer();
+    done_.file = dumped(answer["file"]);
+    done_.offset = number_in(answer, "offset");
     return Ok();
   }
 

@@ -24,23 +24,19 @@ class ClassicJob {
 
   StatusOr<Words> modern() {
     take_options();
-    const auto stages = number("STAGES", 1, 100);
-    if (!stages.ok()) return stages.status();
-    const auto tasks = number("TASKS", 1, kMaxParallel);
-    if (!tasks.ok()) return tasks.status();
+    RS_ASSIGN_OR_RETURN(stages, number("STAGES", 1, 100));
+    RS_ASSIGN_OR_RETURN(tasks, number("TASKS", 1, kMaxParallel));
     std::string line;
-    for (uint64_t i = 1; i <= *stages; ++i) {
-      const auto stage = operation(std::to_string(i));
-      if (!stage.ok()) return stage.status();
-      line += " | " + std::to_string(*tasks) + "x " + *stage;
+    for (uint64_t i = 1; i <= stages; ++i) {
+      RS_ASSIGN_OR_RETURN(stage, operation(std::to_string(i)));
+      line += " | " + std::to_string(tasks) + "x " + stage;
     }
-    const auto source = file("SOURCE"), output = file("OUTPUT");
-    if (!source.ok()) return source.status();
-    if (!output.ok()) return output.status();
+    RS_ASSIGN_OR_RETURN(source, file("SOURCE"));
+    RS_ASSIGN_OR_RETURN(output, file("OUTPUT"));
     RS_RETURN_IF_ERROR(choices());
     take_options();
     if (at_ < words_.size()) return wrong("`" + words_[at_] + "` is one word too many");
-    options_.insert(options_.end(), {"--", *source + line + " > " + *output});
+    options_.insert(options_.end(), {"--", source + line + " > " + output});
     return options_;
   }
 
@@ -70,24 +66,21 @@ class ClassicJob {
   }
 
   StatusOr<uint64_t> number(const std::string& name, uint64_t least, uint64_t most) {
-    const auto word = next(name);
-    if (!word.ok()) return word.status();
+    RS_ASSIGN_OR_RETURN(word, next(name));
     uint64_t value = 0;
-    const auto read = std::from_chars(word->data(), word->data() + word->size(), value);
-    if (read.ec == std::errc() && read.ptr == word->data() + word->size() && value >= least && value <= most)
+    const auto read = std::from_chars(word.data(), word.data() + word.size(), value);
+    if (read.ec == std::errc() && read.ptr == word.data() + word.size() && value >= least && value <= most)
       return value;
-    return wrong(name, *word, "a number from " + std::to_string(least) + " to " + std::to_string(most));
+    return wrong(name, word, "a number from " + std::to_string(least) + " to " + std::to_string(most));
   }
 
   StatusOr<std::string> operation(const std::string& number) {
-    const auto name = next("OP" + number);
-    if (!name.ok()) return name.status();
-    if (name->empty()) return wrong("OP" + number, "", "a verb or a program");
-    const auto arguments = next("ARGS" + number);
-    if (!arguments.ok()) return arguments.status();
-    std::string text = quote_word(*name);
-    const auto split = arguments_of(*name, *arguments);
-    if (!split) return wrong("ARGS" + number, *arguments, "a word whose quotes have an end");
+    RS_ASSIGN_OR_RETURN(name, next("OP" + number));
+    if (name.empty()) return wrong("OP" + number, "", "a verb or a program");
+    RS_ASSIGN_OR_RETURN(arguments, next("ARGS" + number));
+    std::string text = quote_word(name);
+    const auto split = arguments_of(name, arguments);
+    if (!split) return wrong("ARGS" + number, arguments, "a word whose quotes have an end");
     for (const std::string& word : *split) text += " " + quote_word(word);
     return text;
   }
@@ -122,41 +115,34 @@ class ClassicJob {
 
   StatusOr<std::string> file(const std::string& name) {
     constexpr std::string_view kScheme = "hydfs:";
-    const auto word = next(name);
-    if (!word.ok()) return word.status();
-    const std::string path = word->starts_with(kScheme) ? word->substr(kScheme.size()) : *word;
-    if (path.empty()) return wrong(name, *word, "a file of the cluster");
+    RS_ASSIGN_OR_RETURN(word, next(name));
+    const std::string path = word.starts_with(kScheme) ? word.substr(kScheme.size()) : word;
+    if (path.empty()) return wrong(name, word, "a file of the cluster");
     return std::string(kScheme) + quote_word(path);
   }
 
   StatusOr<bool> boolean(const std::string& name) {
     constexpr std::array<std::string_view, 3> kYes = {"true", "1", "yes"}, kNo = {"false", "0", "no"};
-    const auto word = next(name);
-    if (!word.ok()) return word.status();
-    std::string lower = *word;
+    RS_ASSIGN_OR_RETURN(word, next(name));
+    std::string lower = word;
     for (char& c : lower) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
     const bool yes = std::find(kYes.begin(), kYes.end(), lower) != kYes.end();
     if (yes || std::find(kNo.begin(), kNo.end(), lower) != kNo.end()) return yes;
-    return wrong(name, *word, "true or false");
+    return wrong(name, word, "true or false");
   }
 
   Status choices() {
-    const auto exactly_once = boolean("EXACTLY_ONCE");
-    if (!exactly_once.ok()) return exactly_once.status();
-    const auto autoscale = boolean("AUTOSCALE");
-    if (!autoscale.ok()) return autoscale.status();
+    RS_ASSIGN_OR_RETURN(exactly_once, boolean("EXACTLY_ONCE"));
+    RS_ASSIGN_OR_RETURN(autoscale, boolean("AUTOSCALE"));
     constexpr uint64_t kMostRate = 1'000'000'000'000;
-    const auto rate = number("RATE", 0, kMostRate);
-    if (!rate.ok()) return rate.status();
-    if (*autoscale || (at_ < words_.size() && !is_client_option(words_[at_]))) {
-      const auto low = number("LOW", 0, kMostRate);
-      if (!low.ok()) return low.status();
-      const auto high = number("HIGH", *autoscale ? std::max<uint64_t>(1, *low) : 0, kMostRate);
-      if (!high.ok()) return high.status();
-      if (*autoscale) options_.push_back("--autoscale=" + std::to_string(*low) + "-" + std::to_string(*high));
+    RS_ASSIGN_OR_RETURN(rate, number("RATE", 0, kMostRate));
+    if (autoscale || (at_ < words_.size() && !is_client_option(words_[at_]))) {
+      RS_ASSIGN_OR_RETURN(low, number("LOW", 0, kMostRate));
+      RS_ASSIGN_OR_RETURN(high, number("HIGH", autoscale ? std::max<uint64_t>(1, low) : 0, kMostRate));
+      if (autoscale) options_.push_back("--autoscale=" + std::to_string(low) + "-" + std::to_string(high));
     }
-    if (!*exactly_once) options_.emplace_back("--at-least-once");
-    if (*rate > 0) options_.push_back("--rate=" + std::to_string(*rate) + "/s");
+    if (!exactly_once) options_.emplace_back("--at-least-once");
+    if (rate > 0) options_.push_back("--rate=" + std::to_string(rate) + "/s");
     return Ok();
   }
 

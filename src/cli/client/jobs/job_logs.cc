@@ -74,10 +74,9 @@ class JobLogs {
     for (;;) {
       // A job that has ended is asked for its lines once more: the last ones may have come since.
       const bool last = std::exchange(ended, false) || !command_.follow;
-      const auto job = ask_job(id_, client_);
-      if (!job.ok()) return job.status();
-      id_ = text_in(*job, "job");  // Logs are stored under the id, and the user may have given a name.
-      ended = has_ended(*job);
+      RS_ASSIGN_OR_RETURN(job, ask_job(id_, client_));
+      id_ = text_in(job, "job");  // Logs are stored under the id, and the user may have given a name.
+      ended = has_ended(job);
       RS_RETURN_IF_ERROR(read_logs());
       if (!command_.plot.empty()) return plot();
       show();
@@ -170,14 +169,13 @@ class JobLogs {
     const std::string picture = job_plot(lines);
     if (picture.empty())
       return make_error(ErrorId::kNoInput, id_ + " has no data to plot yet", {{"next", "rainstorm events " + id_}});
-    auto file = LocalOutput::open(command_.plot, id_ + ".svg", console_, backend_);
-    if (!file.ok()) return file.status();
-    RS_RETURN_IF_ERROR(file->write(picture));
-    RS_RETURN_IF_ERROR(file->publish());
+    RS_ASSIGN_OR_RETURN(file, LocalOutput::open(command_.plot, id_ + ".svg", console_, backend_));
+    RS_RETURN_IF_ERROR(file.write(picture));
+    RS_RETURN_IF_ERROR(file.publish());
     if (command_.json) {
-      console_.out(dumped({{"job", id_}, {"plot", file->target()}}) + "\n");
+      console_.out(dumped({{"job", id_}, {"plot", file.target()}}) + "\n");
     } else if (!command_.quiet) {
-      console_.out("plotted " + id_ + " in " + file->target() + "\n");
+      console_.out("plotted " + id_ + " in " + file.target() + "\n");
     }
     return static_cast<int>(partial_ ? Exit::kPartial : Exit::kOk);
   }

@@ -4,7 +4,6 @@
 #include <charconv>
 
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "api/job_name.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -133,8 +132,6 @@ Status add_snapshot_schedule(const ClientCommand& command, Json* body) {
   return Ok();
 }
 
-std::string hash_text(uint64_t hash) { return absl::StrCat(absl::Hex(hash, absl::kZeroPad16)); }
-
 Status check_encoding(const std::string& text, const std::string& what) {
   if (as_utf8(text) == text) return Ok();
   return make_error(ErrorId::kBadValue, what + " is not valid UTF-8", {{"next", "convert it to UTF-8"}});
@@ -226,7 +223,7 @@ ShipOptions ship_options(const ClientCommand& command, const Console& console) {
   return {.files = command.shipped_files,
           .env = command.env,
           .requirements = command.requirements,
-          .progress = !command.json && !command.quiet && console.may_animate()};
+          .progress = command.is_verbose() && console.may_animate()};
 }
 
 Status add_shipped_fields(const ShippedJob& shipped, Json* body) {

@@ -55,27 +55,25 @@ class JobCommands {
 
  private:
   Status list(const std::string& target, const char* name, std::string (*table)(const Json&)) {
-    const auto answer = ask_json({.target = target}, client_);
-    if (!answer.ok()) return answer.status();
-    if (!command_.json) return console_.out(table(*answer)), Ok();
-    for (const Json& each : list_in(*answer, name)) console_.out(dumped(each) + "\n");
+    RS_ASSIGN_OR_RETURN(answer, ask_json({.target = target}, client_));
+    if (!command_.json) return console_.out(table(answer)), Ok();
+    for (const Json& each : list_in(answer, name)) console_.out(dumped(each) + "\n");
     return Ok();
   }
 
   Status job() {
-    auto job = ask_job(command_.words[0], client_);
-    if (!job.ok()) return job.status();
+    RS_ASSIGN_OR_RETURN(job, ask_job(command_.words[0], client_));
     if (command_.given.contains("--script")) {
-      RS_ASSIGN_OR_RETURN(script, script_of_job(*job, client_));
+      RS_ASSIGN_OR_RETURN(script, script_of_job(job, client_));
       console_.out(command_.json ? dumped({{"script", script}}) + "\n" : script + (script.empty() ? "" : "\n"));
       return Ok();
     }
-    const std::string query = query_of_job(*job, client_);
-    if (!query.empty()) (*job)["query"] = query;
-    add_fault_warnings(&*job, client_);
-    print_warnings(*job, command_, console_);
-    console_.out(command_.json ? dumped(*job) + "\n" : job_text(*job));
-    if (const std::string id = text_in(*job, "job"); !command_.json && has_quarantined(id, client_))
+    const std::string query = query_of_job(job, client_);
+    if (!query.empty()) job["query"] = query;
+    add_fault_warnings(&job, client_);
+    print_warnings(job, command_, console_);
+    console_.out(command_.json ? dumped(job) + "\n" : job_text(job));
+    if (const std::string id = text_in(job, "job"); !command_.json && has_quarantined(id, client_))
       console_.out("the job has quarantined lines: rainstorm dlq ls " + id + " --all\n");
     return Ok();
   }
@@ -134,10 +132,9 @@ class JobCommands {
   // Until the node has no task, and the successors run. One that can't start is no reason to fail.
   Status await_empty(const std::string& node) {
     for (const int64_t until_ms = backend_.now_ms() + kNodeDrainMs;; backend_.nap(kDrainPollMs)) {
-      const auto answer = ask_json({.target = "/api/v1/tasks"}, client_);
-      if (!answer.ok()) return answer.status();
+      RS_ASSIGN_OR_RETURN(answer, ask_json({.target = "/api/v1/tasks"}, client_));
       bool empty = true, all_run = true;
-      for (const Json& task : list_in(*answer, "tasks")) {
+      for (const Json& task : list_in(answer, "tasks")) {
         empty &= text_in(task, "node") != node;
         all_run &= text_in(task, "state") == "running" || text_in(task, "state") == "finished";
       }
@@ -225,9 +222,8 @@ StatusOr<int> run_jobs(const ClientCommand& command, const Console& console, con
 
 StatusOr<Json> ask_json(io::HttpCall call, ApiClient* client) {
   call.answer_ms = kJobAnswerMs;
-  const auto answer = client->send(std::move(call));
-  if (!answer.ok()) return answer.status();
-  return answer_object(*answer);
+  RS_ASSIGN_OR_RETURN(answer, client->send(std::move(call)));
+  return answer_object(answer);
 }
 
 std::string job_target(const std::string& job) { return "/api/v1/jobs/" + encode_component(job); }

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <map>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "api/target.h"
 #include "base/check.h"
@@ -34,12 +35,6 @@
 namespace rs {
 namespace {
 constexpr size_t kSmallFileBytes = size_t{1} << 20, kSmallFilesAtOnce = 16;
-
-std::string hex_text(uint64_t number) {
-  char text[20];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
-  return text;
-}
 
 // The last part of a path as a part of a HyDFS name, which people see in messages about the input.
 std::string name_of(const std::string& path) {
@@ -131,17 +126,16 @@ class Shipping {
       SourceSpec fixed = source;  // A pattern may match more files by now.
       if (!sampled.empty()) fixed = {{"file"}};
       for (const std::string& path : sampled) fixed.paths.push_back({path});
-      const auto inputs = list_inputs(fixed, *backend_.directory);
-      if (!inputs.ok()) return inputs.status();
+      RS_ASSIGN_OR_RETURN(inputs, list_inputs(fixed, *backend_.directory));
       paths.clear();
-      for (const InputPath& input : *inputs) {
+      for (const InputPath& input : inputs) {
         paths.push_back(input.path);
         total_ += input.packed ? 0 : input.stat.size;
       }
       if (paths.empty()) paths = {"/dev/null"};  // a folder without files is an empty input, as for `run`
     }
     RS_CHECK(!source.table || source.table->files.size() <= paths.size(), "each file of the table is uploaded");
-    const std::string folder = ".jobs/uploads/" + hex_text(backend_.random()) + "/";
+    const std::string folder = ".jobs/uploads/" + hash_text(backend_.random()) + "/";
     for (size_t i = 0; i < paths.size(); ++i) {
       char number[24] = "";
       if (paths.size() > 1) std::snprintf(number, sizeof number, "%06zu-", i + 1);
@@ -167,9 +161,8 @@ class Shipping {
   Status send(const std::string& name, LocalInput* input) {
     UploadCall call{.name = name, .cancelled = cancelled_};
     call.report = [this](uint64_t sent) { meter_.show(sent_ + sent, total_); };
-    const auto done = upload(call, input, client_, backend_);
-    if (!done.ok()) return done.status();
-    sent_ += done->bytes;
+    RS_ASSIGN_OR_RETURN(done, upload(call, input, client_, backend_));
+    sent_ += done.bytes;
     return Ok();
   }
 
@@ -223,7 +216,7 @@ class Shipping {
   }
 
   // The jobs of one day share a file with the same content. Older files are never used again, so they can be deleted.
-  std::string content_name(uint64_t hash) const { return std::string(kProgramFolder) + hex_text(hash) + day_; }
+  std::string content_name(uint64_t hash) const { return std::string(kProgramFolder) + hash_text(hash) + day_; }
 
   StatusOr<uint64_t> send_content(const BundleFile& file) {
     StatusOr<std::string> content = io::read_whole(file.local, kMostBundleBytes, backend_.directory);
@@ -287,7 +280,7 @@ class Shipping {
     if (shipped_.programs.size() == programs)
       shipped_.files.push_back({path, content_name(hash), hash, file.executable});
     // Nodes cache an environment by this text, so it has to change with a local wheel.
-    if (file.for_pip) shipped_.requirements += "# " + hex_text(hash) + "\n";
+    if (file.for_pip) shipped_.requirements += "# " + hash_text(hash) + "\n";
   }
 
   const ShipOptions& options_;
@@ -304,6 +297,8 @@ class Shipping {
   ShippedJob shipped_;
 };
 }  // namespace
+
+std::string hash_text(uint64_t hash) { return absl::StrCat(absl::Hex(hash, absl::kZeroPad16)); }
 
 StatusOr<ShippedJob> ship_job(const std::string& line, const JobSpec& job, SubmittedTable* table,
                               const ShipOptions& options, const Console& console, const ClientBackend& backend,

@@ -42,4 +42,5 @@ StatusOr<ShippedJob> ship_for_resume(const JobSpec& job, const ShipOptions& opti
                                      const std::function<bool()>& cancelled);
 
 void remove_uploads(const ShippedJob& job, ApiClient* client);
+std::string hash_text(uint64_t hash);  // 16 hexadecimal digits, as in the names of uploads and in requests.
 }  // namespace rs

@@ -94,22 +94,21 @@ class Submission {
     if (command_.snapshot) options.rules = &command_.snapshot->job.graph.rules();
     RS_ASSIGN_OR_RETURN(shipped, ship_job(line_, job_, &table_, options, console_, backend_, client_, cancelled_));
     print_notes(shipped.notes, command_, console_);
-    const auto submitted = command_.snapshot ? submit_with_snapshot(&shipped) : submit(shipped);
-    if (!submitted.ok()) return submitted.status();
-    print_warnings(*submitted, command_, console_);
-    if (!is_new_job(*submitted) && has_local_input(job_) && !command_.json)
+    RS_ASSIGN_OR_RETURN(submitted, command_.snapshot ? submit_with_snapshot(&shipped) : submit(shipped));
+    print_warnings(submitted, command_, console_);
+    if (!is_new_job(submitted) && has_local_input(job_) && !command_.json)
       console_.err(warning_line("the job keeps the input that was uploaded when it started", false));
-    const bool starts = is_new_job(*submitted) || text_in(*submitted, "outcome") == "resumed";
+    const bool starts = is_new_job(submitted) || text_in(submitted, "outcome") == "resumed";
     if (starts && body_.contains("quarantine"))  // The job runs even if this fails.
-      begin_cluster_ledger(text_in(*submitted, "job"),
+      begin_cluster_ledger(text_in(submitted, "job"),
                            {.line = line_,
                             .folder = console_.working_directory,
-                            .output = text_in(*submitted, "output"),
+                            .output = text_in(submitted, "output"),
                             .definition = encoded_},
                            client_, backend_)
           .IgnoreError();
-    if (command_.detach) return leave(*submitted);
-    return follow(*submitted);
+    if (command_.detach) return leave(submitted);
+    return follow(submitted);
   }
   const JobSpec& job() const { return job_; }
   uint64_t tuples_in() const { return tuples_in_; }
@@ -299,15 +298,12 @@ class Submission {
     for (size_t input = 0; input < job_.inputs(); ++input) {
       const SourceSpec& source = job_.source_of(input);
       if (source.on_cluster()) continue;
-      const auto inputs = list_needed_inputs(job_, input, *backend_.directory);
-      if (!inputs.ok()) return inputs.status();
-      RS_RETURN_IF_ERROR(
-          check_output(job_.sink.path, source, *inputs, console_.working_directory, *backend_.directory));
+      RS_ASSIGN_OR_RETURN(inputs, list_needed_inputs(job_, input, *backend_.directory));
+      RS_RETURN_IF_ERROR(check_output(job_.sink.path, source, inputs, console_.working_directory, *backend_.directory));
     }
     local_packing_ = output_packing(job_.sink);
-    auto output = LocalOutput::open(std::exchange(job_.sink.path, ""), "", console_, backend_);
-    if (!output.ok()) return output.status();
-    local_output_.emplace(*std::move(output));
+    RS_ASSIGN_OR_RETURN(output, LocalOutput::open(std::exchange(job_.sink.path, ""), "", console_, backend_));
+    local_output_.emplace(std::move(output));
     if (job_.sink.is_container()) {
       RS_ASSIGN_OR_RETURN(layout, bind_sink(job_));
       RS_RETURN_IF_ERROR(local_output_->convert_to_parquet(layout.parquet));

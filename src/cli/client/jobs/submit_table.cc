@@ -97,12 +97,11 @@ StatusOr<SourceTable> recognize_in_stream(const JobSpec& job, const ClientBacken
   found->stream =
       LocalInput::of("standard input", as_text(backend.std_in(), "standard input", "FILE", found->stream_schema.get(),
                                                avro_reading(job.source, job.rules())));
-  const StatusOr<std::string> head = found->stream->read(kSampleBytes, cancelled);
-  if (!head.ok()) return head.status();
-  found->stream->rewind(*head);
+  RS_ASSIGN_OR_RETURN(head, found->stream->read(kSampleBytes, cancelled));
+  found->stream->rewind(head);
   return recognize_table(job, 1, [&](size_t) {
     return TableSample{
-        .name = "standard input", .text = *head, .whole = head->size() < kSampleBytes, .schema = *found->stream_schema};
+        .name = "standard input", .text = head, .whole = head.size() < kSampleBytes, .schema = *found->stream_schema};
   });
 }
 

@@ -15,12 +15,10 @@ constexpr int64_t kTopAskMs = 1'000;  // tasks report once a second
 
 // `only` is the id or the name of a job. If it is empty, all jobs are returned.
 StatusOr<std::vector<TopJob>> ask_top_jobs(const std::string& only, ApiClient* client) {
-  auto jobs = only.empty() ? ask_json({.target = "/api/v1/jobs"}, client) : ask_job(only, client);
-  if (!jobs.ok()) return jobs.status();
-  if (!only.empty()) *jobs = Json{{"jobs", Json::array({*jobs})}};
-  const auto tasks = ask_json({.target = "/api/v1/tasks"}, client);
-  if (!tasks.ok()) return tasks.status();
-  return top_jobs(*jobs, *tasks);
+  RS_ASSIGN_OR_RETURN(jobs, only.empty() ? ask_json({.target = "/api/v1/jobs"}, client) : ask_job(only, client));
+  if (!only.empty()) jobs = Json{{"jobs", Json::array({jobs})}};
+  RS_ASSIGN_OR_RETURN(tasks, ask_json({.target = "/api/v1/tasks"}, client));
+  return top_jobs(jobs, tasks);
 }
 
 class TopScreen {
@@ -92,23 +90,22 @@ class TopScreen {
 StatusOr<int> run_top(const ClientCommand& command, const Console& console, const ClientBackend& backend,
                       ApiClient* client) {
   const std::string only = command.words.empty() ? "" : command.words[0];
-  auto jobs = ask_top_jobs(only, client);
-  if (!jobs.ok()) return jobs.status();
-  RS_CHECK(only.empty() || jobs->size() == 1, "a job that was asked for is the only one");
+  RS_ASSIGN_OR_RETURN(jobs, ask_top_jobs(only, client));
+  RS_CHECK(only.empty() || jobs.size() == 1, "a job that was asked for is the only one");
   const bool has_screen =
       console.stdout_is_terminal && backend.input_is_terminal && console.environment("TERM").value_or("dumb") != "dumb";
   if (command.json) {
-    for (const TopJob& job : *jobs)
+    for (const TopJob& job : jobs)
       if (!job.ended) console.out(dumped(top_json(job)) + "\n");
-  } else if (!only.empty() && jobs->front().ended) {
-    console.out(only + " is not running: it is " + jobs->front().state + "\n");
+  } else if (!only.empty() && jobs.front().ended) {
+    console.out(only + " is not running: it is " + jobs.front().state + "\n");
   } else if (!has_screen) {
-    console.out(top_table(*jobs));
+    console.out(top_table(jobs));
   } else {
     const auto terminal = backend.terminal();
     if (!terminal.ok()) return make_error(ErrorId::kUsage, std::string(terminal.status().message()));
     const bool colour = console.environment("NO_COLOR").value_or("").empty();
-    RS_RETURN_IF_ERROR(TopScreen(terminal->get(), colour, backend, client, only).run(*std::move(jobs)));
+    RS_RETURN_IF_ERROR(TopScreen(terminal->get(), colour, backend, client, only).run(std::move(jobs)));
   }
   return static_cast<int>(Exit::kOk);
 }

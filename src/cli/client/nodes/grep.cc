@@ -110,9 +110,8 @@ class Grep {
 }  // namespace
 
 StatusOr<int> run_grep(const ClientCommand& command, const Console& console, ApiClient* client) {
-  auto body = request_of(command);
-  if (!body.ok()) return body.status();
-  io::HttpCall call{.method = "POST", .target = "/api/v1/grep", .body = *std::move(body)};
+  RS_ASSIGN_OR_RETURN(body, request_of(command));
+  io::HttpCall call{.method = "POST", .target = "/api/v1/grep", .body = std::move(body)};
   if (!command.json) call.headers.emplace_back("Accept", std::string(kFramesType));
   Grep grep(command, console);
   return grep.end(client->stream(std::move(call), [&](std::string_view piece) { return grep.take(piece); }));

@@ -118,28 +118,25 @@ std::string failed_job_warnings(const Json& jobs) {
 }  // namespace
 
 StatusOr<std::string> nodes_text(std::string_view json) {
-  const auto answer = answer_object(json);
-  if (!answer.ok()) return answer.status();
+  RS_ASSIGN_OR_RETURN(answer, answer_object(json));
   Table rows = {{"NAME", "ID", "STATE", "GENERATION", "REFUTATION", "UPDATED"}};
-  for (const Json& node : part(*answer, "nodes"))
+  for (const Json& node : part(answer, "nodes"))
     rows.push_back({text(node, "name"), text(node, "id"), text(node, "state"), text(node, "generation"),
                     text(node, "refutation"), text(node, "updated")});
   return aligned(rows);
 }
 
 StatusOr<std::string> self_text(std::string_view json) {
-  const auto node = answer_object(json);
-  if (!node.ok()) return node.status();
+  RS_ASSIGN_OR_RETURN(node, answer_object(json));
   Table rows;
   for (const char* name : {"name", "id", "uuid", "state", "presence", "refutation", "updated"})
-    rows.push_back({name, text(*node, name)});
+    rows.push_back({name, text(node, name)});
   return aligned(rows);
 }
 
 StatusOr<std::string> suspects_text(std::string_view json, bool all) {
-  const auto answer = answer_object(json);
-  if (!answer.ok()) return answer.status();
-  const Json& suspects = part(*answer, "suspects");
+  RS_ASSIGN_OR_RETURN(answer, answer_object(json));
+  const Json& suspects = part(answer, "suspects");
   if (suspects.empty()) return std::string(all ? "nobody was suspected\n" : "nobody is suspected\n");
   Table rows = {{"NODE", "ID", "SINCE", "UNTIL", "OUTCOME"}};
   for (const Json& each : suspects)
@@ -149,47 +146,43 @@ StatusOr<std::string> suspects_text(std::string_view json, bool all) {
 }
 
 StatusOr<std::string> protocol_text(std::string_view json) {
-  const auto answer = answer_object(json);
-  if (!answer.ok()) return answer.status();
-  return pair_text(*answer) + "\n";
+  RS_ASSIGN_OR_RETURN(answer, answer_object(json));
+  return pair_text(answer) + "\n";
 }
 
 StatusOr<std::string> drop_text(std::string_view json) {
-  const auto answer = answer_object(json);
-  if (!answer.ok()) return answer.status();
-  return percent_text(*answer, "fraction") + "\n";
+  RS_ASSIGN_OR_RETURN(answer, answer_object(json));
+  return percent_text(answer, "fraction") + "\n";
 }
 
 StatusOr<std::string> status_text(std::string_view json) {
-  const auto answer = answer_object(json);
-  if (!answer.ok()) return answer.status();
-  const Json &node = part(*answer, "node"), &counts = part(*answer, "nodes");
+  RS_ASSIGN_OR_RETURN(answer, answer_object(json));
+  const Json &node = part(answer, "node"), &counts = part(answer, "nodes");
   std::string nodes;
   for (const char* state : {"alive", "suspect", "failed", "left"})
     nodes += (nodes.empty() ? "" : ", ") + std::to_string(number_in(counts, state)) + " " + state;
   Table rows = {{"node", text(node, "name") + " (" + text(node, "id") + "), " + text(node, "state")},
                 {"nodes", nodes},
-                {"protocol", pair_text(part(*answer, "protocol"))},
-                {"drop", percent_text(*answer, "drop")},
-                {"process", text(*answer, "pid") + ", since " + text(*answer, "started")},
-                {"version", text(*answer, "version")},
-                {"directory", text(*answer, "folder")},
-                {"meta store", meta_text(part(*answer, "meta"))}};
-  if (answer->contains("sql")) rows.push_back({"sql", text(*answer, "sql")});
-  add_files(part(*answer, "files"), &rows);
+                {"protocol", pair_text(part(answer, "protocol"))},
+                {"drop", percent_text(answer, "drop")},
+                {"process", text(answer, "pid") + ", since " + text(answer, "started")},
+                {"version", text(answer, "version")},
+                {"directory", text(answer, "folder")},
+                {"meta store", meta_text(part(answer, "meta"))}};
+  if (answer.contains("sql")) rows.push_back({"sql", text(answer, "sql")});
+  add_files(part(answer, "files"), &rows);
   std::string shown =
-      aligned(rows) + file_warnings(part(*answer, "files")) + failed_job_warnings(part(*answer, "failed_jobs"));
-  for (const Json& warning : part(*answer, "warnings"))
+      aligned(rows) + file_warnings(part(answer, "files")) + failed_job_warnings(part(answer, "failed_jobs"));
+  for (const Json& warning : part(answer, "warnings"))
     if (warning.is_string()) shown += "warning: " + warning.get<std::string>() + "\n";
   return shown;
 }
 
 StatusOr<std::string> config_text(std::string_view json, bool origin) {
-  const auto answer = answer_object(json);
-  if (!answer.ok()) return answer.status();
+  RS_ASSIGN_OR_RETURN(answer, answer_object(json));
   Table rows = {{"NAME", "VALUE"}};
   if (origin) rows[0].push_back("ORIGIN");
-  for (const Json& value : part(*answer, "values")) {
+  for (const Json& value : part(answer, "values")) {
     rows.push_back({text(value, "name"), text(value, "value")});
     if (origin) rows.back().push_back(text(value, "origin"));
   }
@@ -197,35 +190,31 @@ StatusOr<std::string> config_text(std::string_view json, bool origin) {
 }
 
 StatusOr<std::string> event_text(std::string_view json) {
-  const auto event = answer_object(json);
-  if (!event.ok()) return event.status();
-  if (event->contains("missed")) return text(*event, "missed") + " events were missed\n";
-  std::string line = text(*event, "time");
+  RS_ASSIGN_OR_RETURN(event, answer_object(json));
+  if (event.contains("missed")) return text(event, "missed") + " events were missed\n";
+  std::string line = text(event, "time");
   for (const char* name : {"kind", "node", "id", "detail"})
-    if (const std::string word = text(*event, name); !word.empty()) line += " " + word;
+    if (const std::string word = text(event, name); !word.empty()) line += " " + word;
   return line + "\n";
 }
 
 StatusOr<std::string> lines_of(std::string_view json, std::string_view name) {
-  const auto answer = answer_object(json);
-  if (!answer.ok()) return answer.status();
+  RS_ASSIGN_OR_RETURN(answer, answer_object(json));
   std::string lines;
-  for (const Json& each : part(*answer, std::string(name).c_str())) lines += dumped(each) + "\n";
+  for (const Json& each : part(answer, std::string(name).c_str())) lines += dumped(each) + "\n";
   return lines;
 }
 
 StatusOr<std::string> presence_of(std::string_view json) {
-  const auto node = answer_object(json);
-  if (!node.ok()) return node.status();
-  return text(*node, "presence");
+  RS_ASSIGN_OR_RETURN(node, answer_object(json));
+  return text(node, "presence");
 }
 
 StatusOr<GrepSummary> read_summary(std::string_view json) {
-  const auto answer = answer_object(json);
-  if (!answer.ok()) return answer.status();
-  return GrepSummary{flag_in(*answer, "end"),     text(*answer, "node"),
-                     text(*answer, "problem"),    number_in(*answer, "matches"),
-                     flag_in(*answer, "partial"), static_cast<int>(number_in(*answer, "exit_code"))};
+  RS_ASSIGN_OR_RETURN(answer, answer_object(json));
+  return GrepSummary{flag_in(answer, "end"),     text(answer, "node"),
+                     text(answer, "problem"),    number_in(answer, "matches"),
+                     flag_in(answer, "partial"), static_cast<int>(number_in(answer, "exit_code"))};
 }
 
 void EventReader::feed(std::string_view piece, const std::function<void(std::string_view)>& sink) {

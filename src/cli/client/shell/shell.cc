@@ -21,10 +21,9 @@ constexpr std::string_view kPrompt = "rainstorm> ";
 
 // A quote protects what would act in a job; here only words are wanted.
 StatusOr<std::vector<std::string>> words_of(const std::string& line) {
-  const auto tokens = split_words(line);
-  if (!tokens.ok()) return tokens.status();
+  RS_ASSIGN_OR_RETURN(tokens, split_words(line));
   std::vector<std::string> words;
-  for (const Token& token : *tokens) {
+  for (const Token& token : tokens) {
     if (token.kind != Token::Kind::kWord)
       return error_at(ErrorId::kShellSyntax, line, token.begin, "this shell runs one command per line",
                       "quote it to use it literally");
@@ -124,9 +123,8 @@ class ShellLoop {
     std::vector<std::string> names;
     if (const auto cluster = find_cluster(shell_.cluster, console_.environment, console_.working_directory);
         cluster.ok()) {
-      const auto found = backend_.node_names(*cluster);
-      if (!found.ok()) return found.status();
-      names = *found;
+      RS_ASSIGN_OR_RETURN(found, backend_.node_names(*cluster));
+      names = found;
     }
     ApiClient(shell_, console_, backend_).list_all_nodes(&names);
     return modern_multiappend({words.begin() + 1, words.end()}, [&](const std::string& word) {
