@@ -34,10 +34,8 @@
 #include "operators/over/over.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/lookup_tables.h"
-#include "plan/syntax/job_text.h"
 #include "plan/syntax/words.h"
 #include "serve/local_server.h"
-#include "spark/program.h"
 #include "spark/submit.h"
 
 namespace rs {

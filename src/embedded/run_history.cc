@@ -8,7 +8,6 @@
 #include "embedded/sink_log.h"
 #include "io/real/real.h"
 #include "lifecycle/input_identity.h"
-#include "lifecycle/job_change.h"
 #include "plan/bind/inputs.h"
 
 namespace rs {

@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "engine/program/program_error.h"
 #include "io/real/find_program.h"
-#include "io/real/real.h"
 #include "io/surroundings.h"
 
 namespace rs {

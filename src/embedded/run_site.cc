@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
-#include "codecs/packed_file.h"
 #include "connectors/file/output.h"
 #include "connectors/partitioned/partition_writer.h"
 #include "connectors/range/range.h"

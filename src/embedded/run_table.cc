@@ -1,10 +1,8 @@
 #include "embedded/run_table.h"
 
 #include "base/check.h"
-#include "base/error.h"
 #include "base/time.h"
 #include "connectors/file/inputs.h"
-#include "io/real/real.h"
 #include "io/real/signals.h"
 #include "plan/sample/ends.h"
 

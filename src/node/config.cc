@@ -13,7 +13,6 @@
 #include "base/error.h"
 #include "base/suggest.h"
 #include "io/address.h"
-#include "io/durable_file.h"
 #include "io/local_path.h"
 #include "io/real/certificate.h"
 #include "io/real/host.h"

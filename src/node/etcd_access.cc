@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/time.h"
-#include "io/durable_file.h"
 #include "io/real/tls_trust.h"
 #include "meta/etcd_line.h"
 #include "meta/etcd_login.h"

@@ -32,8 +32,6 @@
 #include "operators/program_traits.h"
 #include "plan/plan.h"
 #include "plan/released/recorded_job.h"
-#include "plan/sample/columns.h"
-#include "plan/stored/identity.h"
 #include "plan/syntax/spelling.h"
 #include "plan/syntax/words.h"
 

@@ -30,7 +30,6 @@
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/output_names.h"
 #include "plan/bind/schema_files.h"
-#include "plan/sample/ends.h"
 #include "plan/sample/recognize.h"
 #include "plan/syntax/compiled_stage.h"
 #include "plan/syntax/job_file.h"

@@ -6,7 +6,6 @@
 #include "api/target.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "cli/client/jobs/follow_job.h"
 #include "cli/client/jobs/job_render.h"
 #include "cli/client/jobs/jobs.h"
 #include "cli/inspect/inspector.h"

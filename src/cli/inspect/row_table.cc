@@ -15,7 +15,6 @@
 #include "cli/dlq/store.h"
 #include "engine/errors/quarantine_row.h"
 #include "format/table/cells.h"
-#include "format/text/field.h"
 #include "format/text/scan.h"
 #include "re2/re2.h"
 #include "storage/start.h"

@@ -11,7 +11,6 @@
 #include "operators/join/lookup/lookup.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
-#include "plan/sample/ends.h"
 
 namespace rs {
 Status cannot_tap(const SubmittedJob& plan, const std::string& why) {

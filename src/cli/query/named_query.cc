@@ -15,7 +15,6 @@
 #include "cli/client/jobs/submit_table.h"
 #include "cli/json.h"
 #include "cli/query/sources.h"
-#include "control/job_record.h"
 #include "control/submitted_job.h"
 #include "plan/syntax/job_text.h"
 

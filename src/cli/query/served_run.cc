@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/error.h"
-#include "cli/query/query.h"
 #include "embedded/state_folder.h"
 #include "serve/script_change.h"
 #include "sql/script_edit.h"

@@ -8,7 +8,6 @@
 #include "cli/client/jobs/submit_table.h"
 #include "cli/local_programs.h"
 #include "embedded/external_ends.h"
-#include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/schema_files.h"
 

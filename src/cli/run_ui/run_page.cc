@@ -5,7 +5,6 @@
 #include "absl/strings/str_cat.h"
 #include "api/api.h"
 #include "base/check.h"
-#include "base/error.h"
 #include "cli/client/nodes/browser.h"
 #include "cli/run_ui/local_job.h"
 #include "cli/run_ui/local_results.h"

@@ -19,7 +19,6 @@
 #include "lifecycle/log_copy.h"
 #include "node/jobs/updated_plan.h"
 #include "operators/join/lookup/lookup.h"
-#include "plan/bind/lookup_tables.h"
 
 namespace rs {
 namespace {

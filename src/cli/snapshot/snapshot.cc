@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/hash.h"
-#include "base/time.h"
 #include "base/time_text.h"
 #include "plan/stored/stored_plan.h"
 

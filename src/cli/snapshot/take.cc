@@ -9,7 +9,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
-#include "base/time.h"
 #include "base/time_text.h"
 #include "cli/client/files/local_file.h"
 #include "cli/client/files/upload.h"

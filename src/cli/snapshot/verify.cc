@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "engine/log/log_progress.h"
 #include "format/data_type.h"
-#include "lifecycle/rebuild.h"
 #include "lifecycle/start.h"
 #include "operators/ends/rows/rows.h"
 #include "operators/registry.h"

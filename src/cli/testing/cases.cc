@@ -13,7 +13,6 @@
 #include "base/suggest.h"
 #include "base/time.h"
 #include "embedded/scripted_run.h"
-#include "io/durable_file.h"
 #include "io/yaml_document.h"
 #include "re2/re2.h"
 #include "storage/start.h"

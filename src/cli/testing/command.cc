@@ -11,8 +11,6 @@
 #include "cli/local_programs.h"
 #include "cli/render.h"
 #include "cli/testing/run_case.h"
-#include "io/durable_file.h"
-#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {

@@ -16,7 +16,6 @@
 #include "embedded/preview.h"
 #include "embedded/scripted_run.h"
 #include "embedded/source_facts.h"
-#include "io/durable_file.h"
 #include "operators/join/lookup/lookup.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/partitioned_output.h"

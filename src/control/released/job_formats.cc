@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
-#include "base/error.h"
 #include "connectors/job_connectors.h"
 #include "control/layout.h"
 #include "engine/errors/added_quarantine.h"

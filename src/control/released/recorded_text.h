@@ -1,6 +1,5 @@
 // The record of a job that began under an earlier release, or beside one of its nodes, has only a text, which is cut.
 #pragma once
-#include <optional>
 #include <string>
 
 #include "base/definition_facts.h"

@@ -4,8 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "base/check.h"
-#include "base/error.h"
 #include "hydfs/name.h"
 #include "hydfs/placement.h"
 

@@ -9,7 +9,6 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "hydfs/name.h"
-#include "hydfs/placement.h"
 #include "node/files/deps.h"
 
 namespace rs::files {

@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "control/released/required_level.h"
 #include "plan/bind/external_plan.h"
-#include "plan/bind/inputs.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/released/sampling.h"
 #include "plan/sample/external_table.h"

@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "engine/source/source.h"
 #include "hydfs/name.h"
-#include "hydfs/placement.h"
 
 namespace rs {
 std::vector<InputReplicas> find_input_replicas(const Graph& graph, const hydfs::Authority& authority,

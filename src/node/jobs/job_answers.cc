@@ -14,7 +14,6 @@
 #include "control/released/recorded_text.h"
 #include "node/jobs/job_condition.h"
 #include "node/jobs/job_host.h"
-#include "plan/job.h"
 
 namespace rs {
 namespace {

@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "base/error.h"
 #include "base/log.h"
 #include "base/time.h"
 #include "hydfs/name.h"

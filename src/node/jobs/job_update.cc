@@ -11,7 +11,6 @@
 #include "control/job_life.h"
 #include "control/layout.h"
 #include "control/released/required_level.h"
-#include "hydfs/name.h"
 #include "lifecycle/rebuild.h"
 #include "node/jobs/connection_check.h"
 #include "node/jobs/job_answers.h"
@@ -22,7 +21,6 @@
 #include "plan/bind/external_plan.h"
 #include "plan/definition_facts.h"
 #include "plan/group_graph.h"
-#include "plan/lowering/shared_processes.h"
 #include "plan/query.h"
 
 namespace rs {

@@ -3,10 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "base/error.h"
 #include "control/layout.h"
-#include "hydfs/name.h"
 #include "node/jobs/job_answers.h"
 
 namespace rs {

@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "control/job_life.h"
-#include "hydfs/name.h"
 
 namespace rs {
 PlanSweep::PlanSweep(JobHost* host)

@@ -6,8 +6,6 @@
 #include "base/check.h"
 #include "base/time.h"
 #include "control/job_life.h"
-#include "hydfs/entry.h"
-#include "hydfs/placement.h"
 #include "node/jobs/job_host.h"
 #include "plan/job.h"
 

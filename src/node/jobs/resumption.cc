@@ -9,7 +9,6 @@
 #include "base/quote.h"
 #include "control/job_life.h"
 #include "engine/task/repair.h"
-#include "hydfs/name.h"
 #include "lifecycle/repair_plan.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"

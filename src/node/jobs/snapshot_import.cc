@@ -4,9 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/error.h"
 #include "control/layout.h"
-#include "hydfs/name.h"
 #include "node/jobs/task_stores.h"
 
 namespace rs {

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "plan/bind/external_plan.h"
-
 namespace rs {
 
 SourceResolution::SourceResolution(const JobHost::Deps* deps, ServiceClient* client, const JobSpec& job, size_t input,

@@ -30,7 +30,6 @@
 #include "plan/bind/output_names.h"
 #include "plan/definition_facts.h"
 #include "plan/query.h"
-#include "plan/sample/external_table.h"
 
 namespace rs {
 namespace {

@@ -29,10 +29,8 @@
 #include "plan/definition_facts.h"
 #include "plan/plan.h"
 #include "plan/released/known_faults.h"
-#include "plan/sample/ends.h"
 #include "plan/stored/definition.h"
 #include "plan/syntax/job_text.h"
-#include "plan/syntax/spelling.h"
 
 namespace rs {
 namespace {

@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "base/check.h"
 #include "base/fields.h"
 #include "hydfs/name.h"
 #include "streams/client.h"

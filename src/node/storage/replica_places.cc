@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "hydfs/placement.h"
 #include "streams/names.h"
 
 namespace rs {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "rows/expr/bind.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/printer.h"

@@ -5,7 +5,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "base/check.h"
 #include "base/rules.h"
 #include "operators/aggregate/stats/aggregate_type.h"
 #include "operators/aggregate/stats/specs.h"

@@ -8,7 +8,6 @@
 #include "base/rules.h"
 #include "connectors/partitioned/partitioning.h"
 #include "plan/bind/output_names.h"
-#include "plan/bind/partitioned_output.h"
 #include "plan/syntax/ends.h"
 #include "plan/syntax/job_text.h"
 #include "sql/bind/binder.h"

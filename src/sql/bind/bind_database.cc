@@ -8,7 +8,6 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "rows/expr/over.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/casts.h"
 #include "sql/bind/database_use.h"

@@ -6,7 +6,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "operators/planning/event_time.h"
-#include "rows/expr/lexer.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/time_functions.h"
 

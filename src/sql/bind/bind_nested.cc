@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/rules.h"
 #include "sql/bind/binder.h"
-#include "sql/bind/casts.h"
 #include "sql/bind/functions.h"
 #include "sql/bind/library_functions.h"
 #include "sql/bind/result_types.h"

@@ -5,7 +5,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "rows/value/convert.h"
 #include "sql/algebra/keys.h"
 #include "sql/bind/binder.h"

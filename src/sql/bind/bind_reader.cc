@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "base/rules.h"
 #include "plan/sample/recognize.h"
 #include "sql/bind/binder.h"

@@ -7,7 +7,6 @@
 #include "sql/algebra/decorrelate.h"
 #include "sql/algebra/keys.h"
 #include "sql/bind/binder.h"
-#include "sql/bind/functions.h"
 #include "sql/postgres/differences.h"
 
 namespace rs::sql {

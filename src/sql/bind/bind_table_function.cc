@@ -5,7 +5,6 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "base/rules.h"
 #include "rows/expr/printer.h"
 #include "rows/expr/spellings.h"

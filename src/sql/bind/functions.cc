@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/rules.h"
-#include "rows/expr/bind.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/spellings.h"
 #include "rows/functions/function.h"

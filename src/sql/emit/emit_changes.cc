@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "base/check.h"
 #include "base/error.h"
 #include "plan/job.h"
 #include "sql/algebra/keys.h"

@@ -6,7 +6,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "base/check.h"
 #include "operators/join/lookup/lookup.h"
 #include "plan/syntax/job_text.h"
 #include "rows/expr/printer.h"

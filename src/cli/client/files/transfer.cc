@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/failover.h"
-#include "cli/client/fields.h"
 #include "cli/client/files/download.h"
 #include "cli/client/files/fs.h"
 #include "cli/client/files/fs_render.h"
@@ -14,7 +13,6 @@
 #include "cli/client/files/upload.h"
 #include "cli/exit_codes.h"
 #include "cli/format.h"
-#include "cli/json.h"
 
 namespace rs {
 namespace {

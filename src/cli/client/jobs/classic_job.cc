@@ -4,7 +4,6 @@
 #include <charconv>
 #include <optional>
 
-#include "base/check.h"
 #include "base/error.h"
 #include "cli/client/options.h"
 #include "cli/client/shell/classic.h"

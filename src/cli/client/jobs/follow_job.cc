@@ -13,7 +13,6 @@
 #include "cli/notes.h"
 #include "cli/progress.h"
 #include "engine/time/time_warnings.h"
-#include "operators/over/over.h"
 
 namespace rs {
 namespace {

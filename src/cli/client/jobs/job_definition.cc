@@ -1,6 +1,5 @@
 #include "cli/client/jobs/job_definition.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"

@@ -21,7 +21,6 @@
 #include "lifecycle/repair_plan.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/output_names.h"
-#include "plan/bind/schema_files.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/sample/cluster_table.h"
 #include "sql/script_edit.h"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 #include <sstream>
 
 #include "absl/strings/str_replace.h"
@@ -12,8 +11,6 @@
 #include "cli/table.h"
 #include "control/job_record.h"
 #include "engine/time/time_warnings.h"
-#include "operators/over/over.h"
-#include "plan/job.h"
 #include "plan/syntax/words.h"
 
 namespace rs {

@@ -11,7 +11,6 @@
 #include "cli/client/jobs/job_revision.h"
 #include "cli/client/jobs/jobs.h"
 #include "cli/client/jobs/submit_table.h"
-#include "cli/format.h"
 #include "cli/json.h"
 #include "cli/local_programs.h"
 #include "cli/options.h"

@@ -15,7 +15,6 @@
 #include "cli/client/files/upload.h"
 #include "cli/format.h"
 #include "cli/notes.h"
-#include "connectors/file/inputs.h"
 #include "control/shipment.h"
 #include "control/submitted_job.h"
 #include "format/binary_input.h"

@@ -36,7 +36,6 @@
 #include "plan/bind/bind.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/output_names.h"
-#include "plan/bind/schema_files.h"
 #include "plan/bind/sink_table.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/sample/ends.h"
