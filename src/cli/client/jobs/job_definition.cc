@@ -45,7 +45,9 @@ DefinitionFacts facts_in(const Json& job) {
 JobSpec definition_of_job(const Json& job, ApiClient* client) {
   const std::optional<SubmittedJob> plan = has(job, "job") ? plan_of_job(job, *client) : std::nullopt;
   StatusOr<JobSpec> stored = plan ? stored_job(*plan) : absl::NotFoundError("the job has no plan");
-  if (!stored.ok()) return job_of_recorded_text(text_in(job, "text"));
+  // An earlier node does not say which plan runs, so the first one may be outdated.
+  if (!stored.ok() || recorded_part(plan->text) != recorded_part(text_in(job, "text")))
+    return job_of_recorded_text(text_in(job, "text"));
   stored->text = plan->text;
   return *std::move(stored);
 }

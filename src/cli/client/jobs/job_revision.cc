@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "cli/client/jobs/jobs.h"
 #include "cli/client/jobs/submit_table.h"
 #include "cli/inspect/stored_lines.h"
 #include "cli/json.h"
 #include "cli/snapshot/snapshot.h"
 #include "control/job_record.h"
+#include "node/jobs/job_files.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/released/sampling.h"
 
@@ -36,23 +36,9 @@ uint32_t revision_on_cluster(const ClientCommand& command, ApiClient* client) {
 std::string recorded_part(const std::string& text) { return as_utf8(as_utf8(text).substr(0, kMostRecordText - 8)); }
 
 std::optional<SubmittedJob> plan_of_job(const Json& job, ApiClient client) {
-  const StorageCall call = storage_calls(&client);
-  // Several plans may begin with the same text, and only the record tells which one runs.
-  if (has(job, "plan_file"))
-    if (StatusOr<SubmittedJob> plan = decode_job(read_stored_file(text_in(job, "plan_file"), call).value_or(""));
-        plan.ok())
-      return *std::move(plan);
-  const auto plans = reply_as<storage::FileChanges>(
-      call(storage::ListFiles{absl::StrCat(std::string(kJobFolder), text_in(job, "job"), "/spec")}));
-  if (!plans.ok()) return std::nullopt;
-  std::optional<SubmittedJob> found;
-  for (const storage::FileChange& file : plans->files) {
-    StatusOr<SubmittedJob> plan = decode_job(read_stored_file(file.name, call).value_or(""));
-    if (!plan.ok()) continue;
-    if (recorded_part(plan->text) == recorded_part(text_in(job, "text"))) return *std::move(plan);
-    if (!found) found = *std::move(plan);
-  }
-  return found;
+  const std::string file = has(job, "plan_file") ? text_in(job, "plan_file") : spec_name(text_in(job, "job"));
+  StatusOr<SubmittedJob> plan = decode_job(read_stored_file(file, storage_calls(&client)).value_or(""));
+  return plan.ok() ? std::optional(*std::move(plan)) : std::nullopt;
 }
 
 // A node of 0.5.0 reports only whether it knows of older ones, and an older one reports nothing.

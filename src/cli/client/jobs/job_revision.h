@@ -12,8 +12,7 @@ namespace rs {
 // A record keeps only the beginning of a text, and may end within a character.
 std::string recorded_part(const std::string& text);
 
-// Returns the plan that has the text of this job, or else any of its plans, which all have one revision. It is empty if
-// none can be read, as when the job's state has expired. `job` is a node's answer.
+// Returns the job's plan, or nothing if it cannot be read, as when its state has expired. `job` is a node's answer.
 std::optional<SubmittedJob> plan_of_job(const Json& job, ApiClient client);
 
 // The newest revision that all nodes run, but at least that of 0.4.0. Errors are left to later requests.
