@@ -48,7 +48,8 @@ StatusOr<std::vector<std::string>> key_for_sink(const Edge& edge, const SinkSpec
   }
   std::vector<RowColumn> columns = rows->keys();
   if (setting != sink.settings.end()) {
-    RS_ASSIGN_OR_RETURN(named, rows->find_all(std::vector<std::string>{"key=", setting->second}));
+    RS_ASSIGN_OR_RETURN(listed, rows->names_in(std::vector<std::string>{"key=", setting->second}));
+    RS_ASSIGN_OR_RETURN(named, rows->find_all(listed));
     columns = std::move(named);
   }
   const std::vector<std::string> unique = edge.unique_key.value_or(std::vector<std::string>());
