@@ -15,7 +15,8 @@ namespace {
 bool is_sound_verb(const StageSpec& stage) {
   const VerbDescriptor* const verb = find_verb(stage.argv[0]);
   if (verb == nullptr || verb->type == VerbType::kAlso || stage.framed || stage.rows) return false;
-  if (stage.as_typed || stage.link != StageSpec::Link::kNone) return verb->reads_text && !stage.stands_in;
+  if (stage.as_typed || stage.link != StageSpec::Link::kNone)
+    return stage.as_typed && verb->reads_text && !stage.stands_in;
   if (verb->takes_columns() && !stage.stands_in) return true;
   const StatusOr<ParsedVerb> parsed = parse_verb(stage.argv);
   return parsed.ok() && std::holds_alternative<StandIn>(*parsed) == stage.stands_in;
@@ -39,7 +40,7 @@ bool is_sound_stage(const StageSpec& stage) {
 
 // Every pipeline but the first must be a branch that one tee begins, or end in one join, union or `also`.
 bool forms_tree(const JobSpec& job) {
-  enum class State { kUnborn, kOpen, kEnded };
+  enum class State { kUnborn, kOpen, kRead, kEnded };  // Only further readers follow the first one of a result.
   std::vector<State> states(job.pipelines(), State::kUnborn);
   std::fill_n(states.begin(), job.inputs(), State::kOpen);
   const auto needs_end = [&job](size_t pipeline) {
@@ -50,7 +51,10 @@ bool forms_tree(const JobSpec& job) {
   };
   for (const StageSpec& stage : job.stages) {
     const size_t own = job.pipeline_of(stage), other = job.other_pipeline(stage);
-    if (states[own] != State::kOpen || !belongs(stage.input, stage.branch)) return false;
+    const bool begins_reader = stage.is_tee() && needs_end(other);
+    if (begins_reader && states[own] == State::kOpen) states[own] = State::kRead;
+    if (states[own] != (begins_reader ? State::kRead : State::kOpen) || !belongs(stage.input, stage.branch))
+      return false;
     if (stage.link == StageSpec::Link::kNone) continue;
     if (!belongs(stage.other_input, stage.other_branch) || (stage.is_tee() && stage.other_input != stage.input) ||
         states[other] != (stage.is_tee() ? State::kUnborn : State::kOpen) || (!stage.is_tee() && !needs_end(other)) ||
@@ -60,7 +64,7 @@ bool forms_tree(const JobSpec& job) {
     if (job.ends_also(stage)) states[own] = State::kEnded;
   }
   for (size_t pipeline = 0; pipeline < states.size(); ++pipeline)
-    if (states[pipeline] != (needs_end(pipeline) ? State::kEnded : State::kOpen)) return false;
+    if (states[pipeline] == State::kUnborn || needs_end(pipeline) != (states[pipeline] == State::kEnded)) return false;
   return true;
 }
 }  // namespace

@@ -69,7 +69,7 @@ TEST(StoredPlan, AJobKeepsItsIdentityAsALineAndAsAFile) {
 
 TEST(StoredPlan, APrintedJobIsTheOneThatItsTextGives) {
   for (uint32_t seed = 0; seed < 300; ++seed) {
-    JobSpec job = random_branching_job(seed);
+    JobSpec job = parse_job(one_line(random_branching_job(seed))).value();
     for (size_t input = 0; input < job.inputs(); ++input) job.source_of(input).paths = {{"an upload"}};
     const JobSpec printed = as_printed(job);
     EXPECT_EQ(encode_definition(printed), encode_definition(parse_job(printed.text).value())) << printed.text;
