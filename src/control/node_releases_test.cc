@@ -63,6 +63,8 @@ TEST(NodeReleasesTest, OnlyJobsThatOlderNodesCanReadArePlacedOnThem) {
   EXPECT_EQ(older_nodes(nodes), std::vector<std::string>{"n1"});
   EXPECT_EQ(usable_nodes(nodes, {.endless = true}).size(), 2U);
   EXPECT_EQ(usable_nodes(nodes, {.recent_plan = true}), (std::vector<Uuid>{{2, 2}}));
+  EXPECT_EQ(usable_nodes({{.node = {1, 1}, .level = kLevel050}, nodes[1]}, {.facts = DefinitionFacts()}),
+            (std::vector<Uuid>{{2, 2}}));
 }
 }  // namespace
 }  // namespace rs

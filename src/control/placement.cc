@@ -23,6 +23,9 @@ std::vector<Uuid> usable_nodes(const std::vector<ClusterNode>& nodes) {
 
 std::vector<Uuid> usable_nodes(std::vector<ClusterNode> nodes, const JobRecord& record) {
   if (needs_current_release(record)) std::erase_if(nodes, [](const ClusterNode& node) { return node.is_older(); });
+  // A node whose level is zero may only have yet to announce it.
+  if (record.facts)
+    std::erase_if(nodes, [](const ClusterNode& node) { return node.level > 0 && node.level < kLevel060; });
   return usable_nodes(nodes);
 }
 
