@@ -17,6 +17,7 @@
 #include "cli/query/sources.h"
 #include "control/submitted_job.h"
 #include "plan/syntax/job_text.h"
+#include "rows/expr/syntax.h"
 
 namespace rs {
 namespace {
@@ -90,7 +91,9 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
   const auto same = std::ranges::find(known.rbegin(), known.rend(), as_utf8(query.identity()), &NamedQuery::query);
   const bool exists = !text_in(job, "job").empty();
   const std::optional<SubmittedJob> plan = exists ? plan_of_job(job, *client) : std::nullopt;
-  if (same != known.rend() && !(may_change && query.serves_views)) {
+  // A long clause cannot be read from its text, so its query is compiled again once the job's plan has been deleted.
+  const bool is_readable = same != known.rend() && (plan || same->line.size() <= rows::kMaxExpressionBytes);
+  if (is_readable && !(may_change && query.serves_views)) {
     RS_ASSIGN_OR_RETURN(known_job, job_of_entry(*same));
     if (plan && plan->definition) inherit_query(*plan->definition, &known_job);  // Its stages get their operands.
     return sql::CompiledQuery{.job = std::move(known_job)};

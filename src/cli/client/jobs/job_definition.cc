@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "api/routes.h"
 #include "cli/client/jobs/job_revision.h"
 #include "cli/released/query_field.h"
@@ -33,7 +34,10 @@ DefinitionFacts facts_in(const Json& job) {
       if (each.is_string()) all.push_back(each.get<std::string>());
     return all;
   };
-  return {.sources = texts("sources"),
+  uint64_t digest = 0;
+  if (!absl::SimpleHexAtoi(text_in(facts, "digest"), &digest)) digest = 0;
+  return {.digest = digest,
+          .sources = texts("sources"),
           .sinks = texts("sinks"),
           .has_changing_rows = flag_in(facts, "has_changing_rows"),
           .follows_postgres = flag_in(facts, "follows_postgres"),
