@@ -97,6 +97,9 @@ class Dice(Random):
         def record() -> str:
             entries = [self.one(f'"a.b":{scalar()}', f'"a":{{"b":{scalar()}}}', f'"a":{scalar()}', f'"l":[1,{scalar()}]')
                        for _ in range(self.randint(0, 4))]
+            kinds = "".join("n" if each.startswith('"a":{') else each[1:4] for each in entries)
+            if avoids("dotted_key_beside_replaced_object") and re.search(r'(n.*a\.b|a\.b.*n).*a":', kinds):
+                entries = [each for each in entries if not each.startswith('"a.b"')]
             return "{" + ", ".join(entries) + "}"
         records = [record() for _ in range(10)]
         if self.random() < 0.4:

@@ -16,6 +16,7 @@ ON_SPARK = {
     "whole_ragged_row": (b"k,t,n\na,b\n", "csv:in header=1 ragged=true | identity > csv:out"),
     "line_break_in_key": (b'{"a":"x\\ny"}\n', "file:in | count json:.a"),
     "invalid_byte_in_key": (b'{"a":"x\xff"}\n', "file:in | count json:.a"),
+    "dotted_key_beside_replaced_object": (b'{"a":{"b":1},"a.b":2,"a":3}\n', "file:in | count json:.a.b"),
     "blanks_in_array": (b'[\n{"a":1},\n {"a":2}]', "json:in | identity"),
     "number_in_nested_value": (b'{"a":{"b":[1.50]}}\n', "json:in | select a > csv:-"),
 }
