@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/error.h"
 
@@ -44,6 +45,13 @@ inline const Json& list_in(const Json& object, const char* name) {
 }
 
 const Json& list_in(const Json&& object, const char* name) = delete;  // it would not live long enough
+
+inline std::vector<std::string> texts_in(const Json& object, const char* name) {
+  std::vector<std::string> texts;
+  for (const Json& each : list_in(object, name))
+    if (each.is_string()) texts.push_back(each.get<std::string>());
+  return texts;
+}
 
 inline std::string dumped(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
 }  // namespace rs

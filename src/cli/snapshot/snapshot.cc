@@ -59,8 +59,7 @@ void take_manifest(const Json& json, Snapshot* snapshot) {
   const Json options = json.value("options", Json::object());
   for (const auto& [name, value] : options.items())
     if (value.is_string()) snapshot->options[name] = value.get<std::string>();
-  for (const Json& name : list_in(json, "variables"))
-    if (name.is_string()) snapshot->variables.push_back(name.get<std::string>());
+  snapshot->variables = texts_in(json, "variables");
   for (const Json& file : list_in(json, "files"))
     snapshot->files.push_back({text_in(file, "path"), text_in(file, "name"), flag_in(file, "executable")});
   for (const Json& part : list_in(json, "logs"))

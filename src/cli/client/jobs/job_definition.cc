@@ -28,21 +28,15 @@ void add_job_fields(const JobSpec& job, const JobSpec& typed, ApiClient* client,
 DefinitionFacts facts_in(const Json& job) {
   if (!has(job, "facts")) return facts_of_recorded_text(text_in(job, "text"));
   const Json& facts = job["facts"];
-  const auto texts = [&facts](const char* name) {
-    std::vector<std::string> all;
-    for (const Json& each : list_in(facts, name))
-      if (each.is_string()) all.push_back(each.get<std::string>());
-    return all;
-  };
   uint64_t digest = 0;
   if (!absl::SimpleHexAtoi(text_in(facts, "digest"), &digest)) digest = 0;
   return {.digest = digest,
-          .sources = texts("sources"),
-          .sinks = texts("sinks"),
+          .sources = texts_in(facts, "sources"),
+          .sinks = texts_in(facts, "sinks"),
           .has_changing_rows = flag_in(facts, "has_changing_rows"),
           .follows_postgres = flag_in(facts, "follows_postgres"),
-          .branch_outputs = texts("branch_outputs"),
-          .scripts = texts("scripts"),
+          .branch_outputs = texts_in(facts, "branch_outputs"),
+          .scripts = texts_in(facts, "scripts"),
           .inferred_time = text_in(facts, "inferred_time")};
 }
 

@@ -182,8 +182,7 @@ std::string waiting_text(const Json& job) {
 std::vector<std::string> warning_lines(const Json& job) {
   std::vector<std::string> lines;
   if (has(job, "warning")) lines.push_back("warning: " + text_in(job, "warning") + "\n");
-  for (const Json& warning : list_in(job, "warnings"))
-    if (warning.is_string()) lines.push_back("warning: " + warning.get<std::string>() + "\n");
+  for (const std::string& warning : texts_in(job, "warnings")) lines.push_back("warning: " + warning + "\n");
   return lines;
 }
 

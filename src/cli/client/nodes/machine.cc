@@ -147,10 +147,7 @@ class MachineCommand {
   }
 
   static std::string names_in(const Json& answer, const char* list) {
-    std::vector<std::string> names;
-    for (const Json& name : list_in(answer, list))
-      if (name.is_string()) names.push_back(name.get<std::string>());
-    return absl::StrJoin(names, ", ");
+    return absl::StrJoin(texts_in(answer, list), ", ");
   }
 
   int warn_of_missing(const Json& answer, const std::string& consequence) const {

@@ -37,8 +37,7 @@ std::string percent_text(const Json& object, const char* name) {
 
 std::string meta_text(const Json& meta) {
   std::string at;
-  for (const Json& each : part(meta, "at"))
-    if (each.is_string()) at += (at.empty() ? " at " : ", ") + each.get<std::string>();
+  for (const std::string& each : texts_in(meta, "at")) at += (at.empty() ? " at " : ", ") + each;
   return text(meta, "store") + at;
 }
 }  // namespace
@@ -83,8 +82,7 @@ void add_files(const Json& files, Table* rows) {
 std::string group_warning(const Json& group, const std::string& copies) {
   std::string shown =
       "placement group " + text(group, "group") + " has " + text(group, "replicas") + " of " + copies + " replicas";
-  for (const Json& node : part(group, "in_doubt"))
-    if (node.is_string()) shown += ", the replica on " + node.get<std::string>() + " is in doubt";
+  for (const std::string& node : texts_in(group, "in_doubt")) shown += ", the replica on " + node + " is in doubt";
   const std::string why = text(group, "waits_for");
   return shown + (why.empty() ? "" : ": " + why);
 }
@@ -173,8 +171,7 @@ StatusOr<std::string> status_text(std::string_view json) {
   add_files(part(answer, "files"), &rows);
   std::string shown =
       aligned(rows) + file_warnings(part(answer, "files")) + failed_job_warnings(part(answer, "failed_jobs"));
-  for (const Json& warning : part(answer, "warnings"))
-    if (warning.is_string()) shown += "warning: " + warning.get<std::string>() + "\n";
+  for (const std::string& warning : texts_in(answer, "warnings")) shown += "warning: " + warning + "\n";
   return shown;
 }
 
