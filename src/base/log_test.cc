@@ -35,7 +35,8 @@ class LogFile : public testing::Test {
     std::ifstream in(path);
     return {std::istreambuf_iterator<char>(in), {}};
   }
-  const std::string path_ = testing::TempDir() + "rainstorm_log_test.txt";
+  const std::string path_ =
+      testing::TempDir() + "rainstorm_log_test_" + testing::UnitTest::GetInstance()->current_test_info()->name();
 };
 
 TEST_F(LogFile, HoldsTheEventsFromTheThresholdOn) {
