@@ -57,8 +57,11 @@ class Dice(Random):
 
     def numbers_job(self) -> tuple[str, str]:
         text = "".join(self.one(*"abcd") + "\t" + self.number() + self.one("\n", "\r\n") for _ in range(12))
-        return text, "file:in | " + self.one(f"by 1 | {self.one(*FOLDS)} tsv:2", "grep [0-9] | top 7",
-                                             f"where 'tsv:2 {self.one(*SIGNS)} {self.one('1', '0', '1.5')}'")
+        stage = self.one(f"by 1 | {self.one(*FOLDS)} tsv:2", "grep [0-9] | top 7",
+                         f"where 'tsv:2 {self.one(*SIGNS)} {self.one('1', '0', '1.5')}'")
+        if stage.startswith("by") and avoids("sum_of_39_digits"):
+            text = text.replace("1e38", "1e3")
+        return text, "file:in | " + stage
 
     def marks_job(self) -> tuple[str, str]:
         made = "".join(self.choices(["1", "234", "234", "0", ".", ",", " ", "'", "-", "e", "\t", "\u2212"], k=self.randint(1, 5)))
