@@ -213,6 +213,18 @@ struct Rules {
   bool bounds_live_joins = true;
   // A sink with changes=weights gets nothing for a row that an epoch deletes and inserts again.
   bool omits_unchanged_rows = true;
+  // SQL gives keys or ranges to joins on null-safe equality, on lists of values, and to correlated subqueries.
+  bool derives_join_keys = true;
+  // SQL orders the joins of changing rows by the keys of their inputs, and not by FROM.
+  bool orders_joins_by_keys = true;
+  // A join of rows with weights reads only the rows that meet the inequalities of the next filter.
+  bool joins_weighted_ranges = true;
+  // In SQL, distinct counts and exact quantiles of live input are accumulators of one aggregate.
+  bool accumulates_live_values = true;
+  // A window function on rows with weights evaluates a partition only from its first changed row on.
+  bool resumes_frames = true;
+  // SQL answers count, min and max from the footers of Parquet files whose statistics are exact.
+  bool reads_footer_totals = true;
 
   // Epochs and states.
 
@@ -224,6 +236,8 @@ struct Rules {
   bool has_source_lanes = true;
   // A local file's sink logs no bytes that the tasks before it have logged (E12a).
   bool logs_results_once = true;
+  // The operators on a new job's changing rows run in one task, unless the job asks for parallel tasks.
+  bool has_circuits = true;
   // A state stores its plan, and can therefore be repaired.
   bool stores_plan = true;
   // An update of a state may add branches, fuse `words` with an aggregate, and move plain lines to the row engine.

@@ -149,6 +149,9 @@ struct TaskSpec {
   // The slots (input_slots.h) whose earlier rows its state lacks, because an update has started it without them.
   // In a source: those whose earlier rows cannot be read again, because a restore has restarted the input.
   std::vector<uint32_t> missed_slots = {};
+  // If it is set, this is a member of a circuit (engine/circuit/circuit.h). The id is that of the circuit's last
+  // member, whose task runs all members and has their only log.
+  std::optional<TaskId> circuit = {};
 };
 
 constexpr size_t kMaxInputs = 64;
@@ -258,6 +261,12 @@ struct Graph {
   const SourceBinding& source_of(size_t input) const { return input == 0 ? source : joined[input - 1].source; }
   const std::vector<InputFile>& files_of(size_t input) const { return input == 0 ? files : joined[input - 1].files; }
 };
+
+// Returns the task that does the work of this one, which is another only for a member of a circuit.
+inline TaskId running_task(const Graph& graph, TaskId task) { return graph.tasks[task.value].circuit.value_or(task); }
+inline bool has_own_log(const Graph& graph, TaskId task) {
+  return graph.tasks[task.value].kind != TaskKind::kTransparent && running_task(graph, task) == task;
+}
 
 // The sinks of this connector get no lines. The task before them keeps the rows, and clients query those.
 constexpr std::string_view kViewScheme = "view";
