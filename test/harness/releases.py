@@ -7,15 +7,16 @@ from pathlib import Path
 from harness.paths import ROOT
 
 
-def release_binary(folder: Path, commit: str) -> str:
-    binary = folder / commit / "rainstorm"
+def release_binary(folder: Path, commit: str, is_optimized: bool = False) -> str:
+    preset = "release" if is_optimized else "debug"
+    binary = folder / (f"{commit}-optimized" if is_optimized else commit) / "rainstorm"
     if not binary.exists():
         binary.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=folder) as tree:
             sources = subprocess.check_output(["git", "-C", ROOT, "archive", commit])
             subprocess.run(["tar", "-x", "-C", tree], input=sources, check=True)
-            subprocess.run(["cmake", "--preset", "debug", "-DCMAKE_CXX_FLAGS_DEBUG=-w", "-DRS_CONNECTORS=OFF"],
+            subprocess.run(["cmake", "--preset", preset, "-DCMAKE_CXX_FLAGS_DEBUG=-w", "-DRS_CONNECTORS=OFF"],
                            cwd=tree, check=True)
-            subprocess.run(["cmake", "--build", "build/debug", "--target", "rainstorm"], cwd=tree, check=True)
-            shutil.move(Path(tree, "build", "debug", "rainstorm"), binary)
+            subprocess.run(["cmake", "--build", f"build/{preset}", "--target", "rainstorm"], cwd=tree, check=True)
+            shutil.move(Path(tree, "build", preset, "rainstorm"), binary)
     return str(binary)
