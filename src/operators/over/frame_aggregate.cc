@@ -82,7 +82,10 @@ class FrameExtreme final : public FrameAggregate {
 class DistinctValues final : public FrameAggregate {
  public:
   DistinctValues(const WindowCall& call, std::unique_ptr<FrameAggregate> inner, Scratch* scratch)
-      : counts_(call.aggregate()->kind == Aggregation::Kind::kCountRows), inner_(std::move(inner)), scratch_(scratch) {}
+      : counts_(call.aggregate()->kind == Aggregation::Kind::kCountRows),
+        moves_(call.start.is_bounded()),
+        inner_(std::move(inner)),
+        scratch_(scratch) {}
 
   void add(const FrameRow& row) override {
     if (insert(identity(row), counts_ ? nullptr : &row.value)) inner_->add(row);
@@ -93,6 +96,7 @@ class DistinctValues final : public FrameAggregate {
   }
   std::optional<rows::Value> result(rows::Arena* arena) override { return inner_->result(arena); }
   size_t bytes() const override { return sizeof *this + bytes_ + inner_->bytes(); }
+  bool follows_from_rows() const override { return !has_two_spellings_; }
 
   void spill() override {
     inner_->spill();
@@ -141,18 +145,19 @@ class DistinctValues final : public FrameAggregate {
   // Returns true if the key is new.
   bool insert(std::string key, const rows::Value* value) {
     if (SpilledRows::is_due(scratch_, bytes_)) spill();
+    std::string typed;
+    if (value != nullptr) rows::put_typed(*value, &typed);
     if (spilled_) {
-      std::string row = prefix_of(key);
-      if (const std::string_view found = spilled_->seek(row).row(); found.starts_with(row))
-        row = found;
-      else if (value != nullptr)
-        rows::put_typed(*value, &row);
+      const std::string prefix = prefix_of(key);
+      const std::string_view found = spilled_->seek(prefix).row();
+      const std::string row = found.starts_with(prefix) ? std::string(found) : prefix + typed;
+      has_two_spellings_ |= moves_ && std::string_view(row).substr(prefix.size()) != typed;
       return spilled_->add(row, 1) == 1;
     }
-    const auto [entry, is_new] = seen_.try_emplace(std::move(key));
+    const auto [entry, is_new] = seen_.try_emplace(std::move(key), Seen{.typed = typed});
     ++entry->second.rows;
     if (is_new) bytes_ += kEntryBytes + entry->first.size();
-    if (is_new && value != nullptr) rows::put_typed(*value, &entry->second.typed);
+    has_two_spellings_ |= moves_ && entry->second.typed != typed;
     return is_new;
   }
 
@@ -171,7 +176,8 @@ class DistinctValues final : public FrameAggregate {
     return std::move(seen_.extract(found).mapped().typed);
   }
 
-  const bool counts_;
+  const bool counts_, moves_;
+  bool has_two_spellings_ = false;  // One value of a moving frame has stood for another one.
   const std::unique_ptr<FrameAggregate> inner_;
   Scratch* const scratch_;
   std::unordered_map<std::string, Seen> seen_;

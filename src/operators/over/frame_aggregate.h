@@ -43,9 +43,13 @@ class FrameAggregate {
   virtual uint64_t disk_bytes() const { return 0; }
   virtual Status status() { return Ok(); }  // After an error, its results mean nothing.
 
-  // These two are used only if the frame has no start, so that no row is ever removed.
+  // False if a row that has left a moving frame may still affect how the result is spelled.
+  virtual bool follows_from_rows() const { return true; }
+
+  // These three are used only if the frame has no start, so that no row is ever removed.
   virtual void write(PieceWriter* out) = 0;
   virtual bool read(PieceReader& in) = 0;  // Into an empty aggregate. Returns false if the bytes are malformed.
+  virtual void write_signature(PieceWriter* out) { write(out); }  // It may omit what no result depends on.
 };
 
 // The call must outlive the result.
@@ -66,6 +70,12 @@ class RemovingFrame final : public FrameAggregate {
   size_t bytes() const override { return sizeof *this + state_.heap_bytes(); }
   void write(PieceWriter* out) override { state_.write(out->next()); }
   bool read(PieceReader& in) override { return state_.read(in.next()); }
+  void write_signature(PieceWriter* out) override {
+    if constexpr (requires { state_.write_signature(out->next()); })
+      state_.write_signature(out->next());
+    else
+      write(out);
+  }
 
  private:
   Removable state_;

@@ -1,4 +1,5 @@
 // The aggregates that pick or list values by their place in the frame. lag and lead are such picks too.
+#include <algorithm>
 #include <string>
 
 #include "base/check.h"
@@ -45,11 +46,8 @@ class FrameValues final : public FrameAggregate {
   uint64_t disk_bytes() const override { return values_.disk_bytes(); }
   Status status() override { return values_.status(); }
 
-  void write(PieceWriter* out) override {
-    put_varint(out->next(), count_);
-    put_varint(out->next(), values_.size());
-    for (uint64_t index = values_.first(); index < values_.end(); ++index) put_string(out->next(), values_.at(index));
-  }
+  void write(PieceWriter* out) override { write_with(count_, out); }
+  void write_signature(PieceWriter* out) override { write_with(std::min(count_, wanted_), out); }
   bool read(PieceReader& in) override {
     count_ = in.next().varint();
     for (uint64_t left = in.next().varint(); left > 0 && in.ok(); --left) keep(in.string());
@@ -60,6 +58,11 @@ class FrameValues final : public FrameAggregate {
   using Kind = WindowCall::Kind;
 
   bool is_list() const { return call_.kind > Kind::kFromEnd; }
+  void write_with(uint64_t count, PieceWriter* out) {
+    put_varint(out->next(), count);
+    put_varint(out->next(), values_.size());
+    for (uint64_t index = values_.first(); index < values_.end(); ++index) put_string(out->next(), values_.at(index));
+  }
   void keep(std::string_view typed) {
     text_bytes_ += typed.size();
     values_.push(typed);

@@ -53,6 +53,16 @@ class OrderedRows {
     last_time_ = in.next().fixed<int64_t>();
     return buffer_.read(in);
   }
+  // See Partition::write_signature(). Groups are counted back from the last one.
+  void write_signature(PieceWriter* out) {
+    put_varint(out->next(), size() > 0 ? buffer_.size() + 1 : 0);
+    put_string(out->next(), last_order_);
+    for (uint64_t row = buffer_.first(); row < size(); ++row) {
+      ByteReader in(buffer_.at(row));
+      put_varint(out->next(), last_group_ - in.varint());
+      put_string(out->next(), in.raw(in.remaining()));
+    }
+  }
 
  private:
   RowBuffer buffer_;

@@ -51,6 +51,13 @@ std::optional<int64_t> Partition::first_waiting_time(Workspace* work) {
   return rows_.value(lines_.first(), spec_.held_time, &work->arena).integer;
 }
 
+std::string Partition::last_result(size_t call, Workspace* work) {
+  std::string typed;
+  const bool has_result = frames_[call].put_result(rows_.size() - 1, &rows_, &work->arena, &typed);
+  RS_CHECK(has_result, "picking a value needs no arithmetic");
+  return typed;
+}
+
 Status Partition::write_row(Workspace* work) {
   const uint64_t row = lines_.first();
   if (const auto group = static_cast<uint64_t>(rows_.group(row)); group != group_) {
@@ -68,6 +75,8 @@ Status Partition::write_row(Workspace* work) {
     work->text += '\t';
     if (!spec_.calls[i].has_aggregate()) {
       rows::put_typed(ranking(spec_.calls[i], frames_[i]), &work->text);
+    } else if (!work->fixed_results.empty() && work->fixed_results[i]) {
+      work->text += work->fixed_results[i].value_or("");
     } else if (!frames_[i].put_result(row, &rows_, &work->arena, &work->text)) {
       return make_error(ErrorId::kValueType, "the frame of a window function has both durations and plain numbers",
                         {{"next", "convert them to one kind first, for example with epoch(x)"}});
@@ -137,5 +146,35 @@ Status Partition::read(PieceReader& in) {
                         in.next().done() && in.ok();
   RS_RETURN_IF_ERROR(in.status());
   return is_whole ? status() : aggregate::malformed_payload();
+}
+
+std::optional<uint64_t> Partition::written_bytes() const {
+  uint64_t bytes = rows_.buffer().row_bytes() + lines_.row_bytes();
+  for (size_t i = 0; i < frames_.size(); ++i) {
+    const FrameAggregate* const aggregate = frames_[i].aggregate();
+    if (aggregate == nullptr) continue;
+    if (!aggregate->follows_from_rows()) return std::nullopt;
+    if (!spec_.calls[i].start.is_bounded()) bytes += aggregate->bytes() + aggregate->disk_bytes();
+  }
+  return bytes;
+}
+
+Status Partition::write_signature(PieceWriter* out) {
+  using enum WindowCall::Kind;
+  RS_CHECK(spec_.sorts(), "the times of the rows do not matter");
+  rows_.write_signature(out);
+  put_varint(out->next(), lines_.size());
+  for (uint64_t row = lines_.first(); row < lines_.end(); ++row) put_string(out->next(), lines_.at(row));
+  const auto last_group = static_cast<uint64_t>(rows_.last_group());
+  for (size_t i = 0; i < frames_.size(); ++i) {
+    const WindowCall& call = spec_.calls[i];
+    frames_[i].write_signature(rows_.size(), out);
+    if (call.has_aggregate()) continue;
+    put_varint(out->next(), call.kind == kDenseRank ? last_group : rows_.size());
+    if (call.kind != kRank && call.kind != kPercentRank) continue;
+    put_varint(out->next(), first_peer_);
+    put_varint(out->next(), last_group - group_);
+  }
+  return status();
 }
 }  // namespace rs::over

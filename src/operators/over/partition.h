@@ -16,6 +16,8 @@ namespace rs::over {
 struct Workspace {
   rows::Arena arena;
   std::string text;
+  // The typed values that are written instead of the results of some calls. It is empty, or has one for each call.
+  std::vector<std::optional<std::string>> fixed_results;
 };
 
 class Partition {
@@ -31,12 +33,19 @@ class Partition {
   std::optional<int64_t> due() const { return due_; }
   std::optional<int64_t> first_waiting_time(Workspace* work);  // REQUIRES: the spec has `held_time`.
   int64_t last_time() const { return rows_.last_time(); }
+  // The typed result of a call for the last row. REQUIRES: no row is waiting, and the call picks a value of its frame.
+  std::string last_result(size_t call, Workspace* work);
 
   size_t bytes() const;
   uint64_t disk_bytes() const;
   Status spill();  // Frees nearly all its memory.
   Status write(PieceWriter* out);
   Status read(PieceReader& in);  // Into a new partition.
+  // Estimates the bytes of write(). Returns nothing if read() would not restore the spelling of all results.
+  std::optional<uint64_t> written_bytes() const;
+  // Two partitions with equal signatures give equal results if they get the same further rows, although their earlier
+  // rows may differ, also in number. REQUIRES: the spec sorts its rows, and written_bytes() has a value.
+  Status write_signature(PieceWriter* out);
 
  private:
   Status status() const;

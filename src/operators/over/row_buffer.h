@@ -34,7 +34,8 @@ class RowBuffer {
   Status status() const;
   size_t bytes() const;
   uint64_t disk_bytes() const;
-  void spill();  // Frees its memory, if it has a Scratch.
+  uint64_t row_bytes() const { return size() + tail_.size() + disk_bytes(); }  // It includes some dropped rows.
+  void spill();                                                                // Frees its memory, if it has a Scratch.
 
   void write(PieceWriter* out);
   bool read(PieceReader& in);  // Into an empty buffer. Returns false if the bytes are malformed.

@@ -146,6 +146,14 @@ void SlidingFrame::write(PieceWriter* out) const {
   if (aggregate_ && !moves) aggregate_->write(out);
 }
 
+void SlidingFrame::write_signature(uint64_t rows, PieceWriter* out) const {
+  const bool moves = call_.start.is_bounded();
+  if (aggregate_ && !moves) aggregate_->write_signature(out);
+  if (is_settled()) return;
+  for (const uint64_t index : {moves ? start_ : added_, end_, first_needed_row()})
+    put_varint(out->next(), rows - index);
+}
+
 bool SlidingFrame::read(PieceReader& in, OrderedRows* rows) {
   for (uint64_t* const index : {&start_, &added_, &end_}) *index = in.next().varint();
   if (call_.start.limit) earliest_start_ = in.next().varint();

@@ -33,7 +33,8 @@ class SlidingFrame {
   FrameAggregate* aggregate() const { return aggregate_.get(); }  // A ranking function has none.
 
   void write(PieceWriter* out) const;
-  bool read(PieceReader& in, OrderedRows* rows);  // Returns false if the bytes are malformed.
+  bool read(PieceReader& in, OrderedRows* rows);                // Returns false if the bytes are malformed.
+  void write_signature(uint64_t rows, PieceWriter* out) const;  // Its places are counted back from `rows`.
 
  private:
   uint64_t seek(const Bound& bound, bool is_end, uint64_t from, uint64_t row, OrderedRows* rows, rows::Arena* arena);

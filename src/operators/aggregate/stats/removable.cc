@@ -119,6 +119,13 @@ void RemovableSum::write(std::string* out) const {
   for (const Terms& terms : classes_) terms.write(out);
 }
 
+void RemovableSum::write_signature(std::string* out) const {
+  if (kind_ != Aggregation::Kind::kSum) return write(out);
+  for (const bool has_unit : {units_.has_durations(), units_.has_numbers()}) put_varint(out, has_unit ? 1 : 0);
+  put_varint(out, classes_.size());
+  for (const Terms& terms : classes_) terms.sum.write(out);
+}
+
 bool RemovableSum::read(ByteReader& in) {
   units_.read(in);
   classes_.clear();

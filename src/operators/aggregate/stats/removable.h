@@ -17,6 +17,8 @@ class UnitCounts {
   // Returns the value as a number, or null if it is neither a number nor a duration.
   rows::Value count(const rows::Value& value, int64_t times);
   std::optional<rows::Value> apply(const rows::Value& number) const;
+  bool has_durations() const { return durations_ > 0; }
+  bool has_numbers() const { return numbers_ > 0; }
   void write(std::string* out) const;
   void read(ByteReader& in);
 
@@ -61,6 +63,8 @@ class RemovableSum {
   size_t heap_bytes() const { return classes_.capacity() * sizeof(Terms); }
   void write(std::string* out) const;
   bool read(ByteReader& in);  // Replaces the state. Returns false if the bytes are malformed.
+  // Two states with equal signatures give equal results as long as both get the same values, and none is removed.
+  void write_signature(std::string* out) const;
 
  private:
   struct Terms {
