@@ -40,12 +40,15 @@ class FrameExtreme final : public FrameAggregate {
   uint64_t disk_bytes() const override { return candidates_.disk_bytes(); }
   Status status() override { return candidates_.status(); }
 
+  bool can_write_moving_frame() const override { return true; }
   void write(PieceWriter* out) override {
+    if (call_.start.is_bounded()) return candidates_.write(out);
     const Candidate first = candidates_.size() > 0 ? best() : Candidate();
     put_string(out->next(), first.text);
     put_varint(out->next(), first.value_at);
   }
   bool read(PieceReader& in) override {
+    if (call_.start.is_bounded()) return candidates_.read(in);
     text_ = in.string();
     const uint64_t value_at = in.next().varint();
     if (value_at > text_.size()) return false;

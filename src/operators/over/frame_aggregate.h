@@ -46,7 +46,8 @@ class FrameAggregate {
   // False if a row that has left a moving frame may still affect how the result is spelled.
   virtual bool follows_from_rows() const { return true; }
 
-  // These three are used only if the frame has no start, so that no row is ever removed.
+  // These three are used only if the frame has no start, so that no row is ever removed, or if this is true.
+  virtual bool can_write_moving_frame() const { return false; }
   virtual void write(PieceWriter* out) = 0;
   virtual bool read(PieceReader& in) = 0;  // Into an empty aggregate. Returns false if the bytes are malformed.
   virtual void write_signature(PieceWriter* out) { write(out); }  // It may omit what no result depends on.
@@ -68,6 +69,7 @@ class RemovingFrame final : public FrameAggregate {
   void remove(const FrameRow& row) override { RS_CHECK(state_.add(row.value, -1), "the row has been added"); }
   std::optional<rows::Value> result(rows::Arena*) override { return state_.result(); }
   size_t bytes() const override { return sizeof *this + state_.heap_bytes(); }
+  bool can_write_moving_frame() const override { return true; }
   void write(PieceWriter* out) override { state_.write(out->next()); }
   bool read(PieceReader& in) override { return state_.read(in.next()); }
   void write_signature(PieceWriter* out) override {

@@ -46,6 +46,7 @@ class FrameValues final : public FrameAggregate {
   uint64_t disk_bytes() const override { return values_.disk_bytes(); }
   Status status() override { return values_.status(); }
 
+  bool can_write_moving_frame() const override { return true; }
   void write(PieceWriter* out) override { write_with(count_, out); }
   void write_signature(PieceWriter* out) override { write_with(std::min(count_, wanted_), out); }
   bool read(PieceReader& in) override {

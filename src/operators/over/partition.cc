@@ -15,8 +15,8 @@ uint64_t tile_of(uint64_t row, uint64_t rows, uint64_t tiles) {
 }
 }  // namespace
 
-Partition::Partition(const OverSpec& spec, Scratch* scratch)
-    : spec_(spec), rows_(scratch, 1 + 3 * spec.calls.size()), lines_(scratch, 1) {
+Partition::Partition(const OverSpec& spec, Scratch* scratch, EarlierRows* earlier)
+    : spec_(spec), rows_(scratch, 1 + 3 * spec.calls.size(), earlier), lines_(scratch, 1) {
   frames_.reserve(spec.calls.size());
   for (const WindowCall& call : spec.calls) frames_.emplace_back(spec, call, scratch);
 }
@@ -40,7 +40,7 @@ StatusOr<bool> Partition::next(int64_t horizon, Workspace* work) {
   RS_RETURN_IF_ERROR(write_row(work));
   uint64_t needed = row + 1;
   for (const SlidingFrame& frame : frames_) needed = std::min(needed, frame.first_needed_row());
-  rows_.buffer().drop_before(needed);
+  rows_.drop_before(needed);
   lines_.drop_before(row + 1);
   return true;
 }
@@ -90,7 +90,7 @@ Status Partition::status() const {
   for (const SlidingFrame& frame : frames_)
     if (frame.aggregate() != nullptr) RS_RETURN_IF_ERROR(frame.aggregate()->status());
   RS_RETURN_IF_ERROR(lines_.status());
-  return rows_.buffer().status();
+  return rows_.status();
 }
 
 rows::Value Partition::ranking(const WindowCall& call, const SlidingFrame& frame) const {
@@ -128,12 +128,36 @@ Status Partition::spill() {
   return status();
 }
 
+Partition::WrittenRows Partition::written_rows() {
+  constexpr uint64_t kFewRows = 8;  // They are cheaper to write than to find again.
+  if (!rows_.can_omit_rows()) return {rows_.buffer().first(), {}};
+  WrittenRows written{lines_.first(), {}};
+  for (const SlidingFrame& frame : frames_) {
+    const std::optional<std::array<uint64_t, 2>> places = frame.places(rows_);
+    if (!places) {
+      written.first = std::min(written.first, frame.first_needed_row());
+      continue;
+    }
+    for (const uint64_t row : *places) {
+      if (row + kFewRows < lines_.first() && !rows_.order_of(row).empty())
+        written.places.push_back(row);
+      else
+        written.first = std::min(written.first, row);
+    }
+  }
+  std::erase_if(written.places, [&written](uint64_t row) { return row >= written.first; });
+  std::ranges::sort(written.places);
+  written.places.erase(std::ranges::unique(written.places).begin(), written.places.end());
+  return written;
+}
+
 Status Partition::write(PieceWriter* out) {
+  const WrittenRows written = written_rows();
   put_varint(out->next(), group_);
   put_varint(out->next(), first_peer_);
-  rows_.write(out);
+  rows_.write(written.first, written.places, out);
   lines_.write(out);
-  for (const SlidingFrame& frame : frames_) frame.write(out);
+  for (const SlidingFrame& frame : frames_) frame.write(rows_, out);
   return status();
 }
 
@@ -148,14 +172,26 @@ Status Partition::read(PieceReader& in) {
   return is_whole ? status() : aggregate::malformed_payload();
 }
 
-std::optional<uint64_t> Partition::written_bytes() const {
+bool Partition::follows_from_rows() const {
+  return std::ranges::all_of(frames_, [](const SlidingFrame& frame) {
+    return frame.aggregate() == nullptr || frame.aggregate()->follows_from_rows();
+  });
+}
+
+uint64_t Partition::written_bytes() {
+  const WrittenRows written = written_rows();
+  const uint64_t row_bytes = rows_.buffer().row_bytes() / std::max<uint64_t>(rows_.buffer().size(), 1);
+  uint64_t bytes = (rows_.size() - written.first + written.places.size()) * row_bytes + lines_.row_bytes();
+  for (const SlidingFrame& frame : frames_)
+    if (frame.writes_aggregate(rows_)) bytes += frame.aggregate()->bytes() + frame.aggregate()->disk_bytes();
+  return bytes;
+}
+
+uint64_t Partition::signature_bytes() const {
   uint64_t bytes = rows_.buffer().row_bytes() + lines_.row_bytes();
-  for (size_t i = 0; i < frames_.size(); ++i) {
-    const FrameAggregate* const aggregate = frames_[i].aggregate();
-    if (aggregate == nullptr) continue;
-    if (!aggregate->follows_from_rows()) return std::nullopt;
-    if (!spec_.calls[i].start.is_bounded()) bytes += aggregate->bytes() + aggregate->disk_bytes();
-  }
+  for (size_t i = 0; i < frames_.size(); ++i)
+    if (const FrameAggregate* const aggregate = frames_[i].aggregate(); aggregate && !spec_.calls[i].start.is_bounded())
+      bytes += aggregate->bytes() + aggregate->disk_bytes();
   return bytes;
 }
 

@@ -23,7 +23,7 @@ struct Workspace {
 class Partition {
  public:
   // With a Scratch, large frames move to disk. Each method may then make any holder of that Scratch spill.
-  Partition(const OverSpec& spec, Scratch* scratch);
+  Partition(const OverSpec& spec, Scratch* scratch, EarlierRows* earlier = nullptr);
 
   void push(const Record& record, int64_t time, Workspace* work);  // The time matters only in event time.
   // Puts the first waiting row with its results into work->text, unless later rows could change them. See kAfterAllRows
@@ -41,13 +41,22 @@ class Partition {
   Status spill();  // Frees nearly all its memory.
   Status write(PieceWriter* out);
   Status read(PieceReader& in);  // Into a new partition.
-  // Estimates the bytes of write(). Returns nothing if read() would not restore the spelling of all results.
-  std::optional<uint64_t> written_bytes() const;
+  // False if read() would not restore the spelling of all results.
+  bool follows_from_rows() const;
+  uint64_t written_bytes();  // These two are estimates.
+  uint64_t signature_bytes() const;
   // Two partitions with equal signatures give equal results if they get the same further rows, although their earlier
-  // rows may differ, also in number. REQUIRES: the spec sorts its rows, and written_bytes() has a value.
+  // rows may differ, also in number. REQUIRES: the spec sorts its rows, both follow from their rows, and any omitted
+  // rows are the same.
   Status write_signature(PieceWriter* out);
 
  private:
+  struct WrittenRows {
+    uint64_t first = 0;
+    std::vector<uint64_t> places;  // Before `first`, in ascending order.
+  };
+
+  WrittenRows written_rows();
   Status status() const;
   Status write_row(Workspace* work);
   rows::Value ranking(const WindowCall& call, const SlidingFrame& frame) const;

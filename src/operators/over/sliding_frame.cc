@@ -66,7 +66,7 @@ void SlidingFrame::change(uint64_t row, bool adds, OrderedRows* rows, rows::Aren
   arena->clear();
   if (call_.filter && !rows->value(row, call_.filter, arena).is_true()) return;
   const FrameRow arguments{row, rows->value(row, call_.value, arena), rows->value(row, call_.rank, arena), arena};
-  if (!rows->buffer().status().ok()) return;
+  if (!rows->status().ok()) return;
   if (call_.skips_nulls && rows::is_missing(arguments.value)) return;
   if (call_.rank && rows::is_missing(arguments.rank)) return;
   has_result_ = false;
@@ -138,12 +138,21 @@ bool SlidingFrame::put_result(uint64_t row, OrderedRows* rows, rows::Arena* aren
   return true;
 }
 
-// The aggregate of a moving frame is left out, because the rows are stored anyway.
-void SlidingFrame::write(PieceWriter* out) const {
-  const bool moves = call_.start.is_bounded();
-  for (const uint64_t index : {start_, moves ? start_ : added_, end_}) put_varint(out->next(), index);
+bool SlidingFrame::writes_aggregate(const OrderedRows& rows) const {
+  return aggregate_ && (!call_.start.is_bounded() || (rows.can_omit_rows() && aggregate_->can_write_moving_frame()));
+}
+
+std::optional<std::array<uint64_t, 2>> SlidingFrame::places(const OrderedRows& rows) const {
+  if (!rows.can_omit_rows() || !writes_aggregate(rows) || is_settled() || call_.start.limit || call_.end.limit)
+    return std::nullopt;
+  return std::array{first_needed_row(), end_};
+}
+
+void SlidingFrame::write(const OrderedRows& rows, PieceWriter* out) const {
+  const bool adds_again = call_.start.is_bounded() && !writes_aggregate(rows);
+  for (const uint64_t index : {start_, adds_again ? start_ : added_, end_}) put_varint(out->next(), index);
   if (call_.start.limit) put_varint(out->next(), earliest_start_);
-  if (aggregate_ && !moves) aggregate_->write(out);
+  if (writes_aggregate(rows)) aggregate_->write(out);
 }
 
 void SlidingFrame::write_signature(uint64_t rows, PieceWriter* out) const {
@@ -157,8 +166,8 @@ void SlidingFrame::write_signature(uint64_t rows, PieceWriter* out) const {
 bool SlidingFrame::read(PieceReader& in, OrderedRows* rows) {
   for (uint64_t* const index : {&start_, &added_, &end_}) *index = in.next().varint();
   if (call_.start.limit) earliest_start_ = in.next().varint();
-  if (aggregate_ && !call_.start.is_bounded() && !aggregate_->read(in)) return false;
+  if (writes_aggregate(*rows) && !aggregate_->read(in)) return false;
   return earliest_start_ <= start_ && start_ <= added_ && added_ <= end_ && end_ <= rows->size() &&
-         first_needed_row() >= rows->buffer().first();
+         (first_needed_row() >= rows->buffer().first() || places(*rows));
 }
 }  // namespace rs::over

@@ -2,6 +2,7 @@
 // unless a bound follows the calendar: a month before March 30 at 01:00 is earlier than a month before March 29 at
 // 23:00. The frame is then built again, which happens a few times in a month at most.
 #pragma once
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -32,7 +33,11 @@ class SlidingFrame {
 
   FrameAggregate* aggregate() const { return aggregate_.get(); }  // A ranking function has none.
 
-  void write(PieceWriter* out) const;
+  // True if write() includes the aggregate. Otherwise that is restored from the rows of the frame.
+  bool writes_aggregate(const OrderedRows& rows) const;
+  // The rows at which a restored frame begins to read, if it can do without those in between.
+  std::optional<std::array<uint64_t, 2>> places(const OrderedRows& rows) const;
+  void write(const OrderedRows& rows, PieceWriter* out) const;
   bool read(PieceReader& in, OrderedRows* rows);                // Returns false if the bytes are malformed.
   void write_signature(uint64_t rows, PieceWriter* out) const;  // Its places are counted back from `rows`.
 

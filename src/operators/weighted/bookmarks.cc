@@ -53,23 +53,22 @@ Status Bookmarks::pass(std::string_view row, over::Partition* evaluator) {
     passed_bytes_ += row.size();
   }
   const uint64_t factor = has_one ? 2 : 1;
-  const bool keeps_one =
-      evaluator != nullptr && passed_rows_ * factor >= kRowsBetweenBookmarks &&
-      evaluator->written_bytes().value_or(UINT64_MAX) <= std::min(passed_bytes_ * factor, most_bytes_);
-  if (!has_one && !keeps_one) return Ok();
-  const int64_t number = has_one ? next_.count() : ++last_number_;
-  const std::string key = bookmark_key(number);
-  if (has_one) next_.next();
-  if (has_one != keeps_one) places_.add(group_, row, keeps_one ? number : -number);
+  bool keeps_one = evaluator != nullptr && passed_rows_ * factor >= kRowsBetweenBookmarks &&
+                   evaluator->follows_from_rows() &&
+                   evaluator->written_bytes() <= std::min(passed_bytes_ * factor, most_bytes_);
   if (keeps_one) {
     passed_rows_ = passed_bytes_ = 0;
     bytes_.clear();
     over::PieceWriter out(&bytes_);
     RS_RETURN_IF_ERROR(evaluator->write(&out));
-    evaluators_.put({key}, bytes_);
-  } else {
-    evaluators_.erase({key});
+    keeps_one = bytes_.size() <= most_bytes_;
   }
+  if (!has_one && !keeps_one) return Ok();
+  const int64_t number = has_one ? next_.count() : ++last_number_;
+  const std::string key = bookmark_key(number);
+  if (has_one) next_.next();
+  if (has_one != keeps_one) places_.add(group_, row, keeps_one ? number : -number);
+  keeps_one ? evaluators_.put({key}, bytes_) : evaluators_.erase({key});
   return make_room();
 }
 

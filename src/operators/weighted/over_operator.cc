@@ -13,6 +13,7 @@
 #include "operators/weighted/bookmarks.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/sender.h"
+#include "operators/weighted/stored_rows.h"
 #include "operators/weighted/weighted_operator.h"
 
 namespace rs::weighted {
@@ -20,7 +21,7 @@ namespace {
 // Returns how many rows the frames span on both sides of a row together, or nothing if that is not a small number.
 std::optional<int64_t> reach_in_rows(const over::OverSpec& spec) {
   using Kind = over::WindowCall::Kind;
-  constexpr int64_t kLongestReach = 10'000;
+  constexpr int64_t kLongestReach = 100;
   int64_t first = 0, last = 0;
   for (const over::WindowCall& call : spec.calls) {
     const bool has_start = call.start.unit == over::Bound::Unit::kRows,
@@ -129,7 +130,9 @@ class OverOperator final : public WeightedOperator {
   // Applies the changes that it meets on its way. The first of them is not before `from`.
   Steps evaluate(Group group, Start start, std::string_view from) {
     const over::OverSpec& spec = start == Start::kBookmark && running_spec_ ? *running_spec_ : spec_;
-    Evaluators both{{spec, scratch_}, {spec, scratch_}};
+    StoredRows stored(spec, &state_.rows(), group, scratch_);
+    over::EarlierRows* const earlier = start == Start::kBookmark ? &stored : nullptr;
+    Evaluators both{{spec, scratch_, earlier}, {spec, scratch_, earlier}};
     if (!succeeds(seek(group, start, from, &both))) co_return;
     next_comparison_bytes_ = UINT64_MAX;
     while (cursor_.is_valid() || input_.is_in(group)) {
@@ -194,9 +197,8 @@ class OverOperator final : public WeightedOperator {
     if (start == Start::kBookmark && input_.is_in(group) && !bookmarks_.has_one_before(input_.front().row))
       return false;
     const uint64_t most_bytes = std::min(unchanged_bytes_ * kRowCost, bookmarks_.most_bytes());
-    if (both->before.written_bytes().value_or(UINT64_MAX) > most_bytes ||
-        both->after.written_bytes().value_or(UINT64_MAX) > most_bytes)
-      return false;
+    for (const over::Partition* const each : {&both->before, &both->after})
+      if (!each->follows_from_rows() || each->signature_bytes() > most_bytes) return false;
     next_comparison_bytes_ = 2 * unchanged_bytes_;
     before_.text.clear();
     after_.text.clear();

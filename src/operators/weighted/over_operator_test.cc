@@ -150,7 +150,7 @@ class RandomCase {
       return one_of({"", "rows unbounded preceding", "rows between unbounded preceding and unbounded following"});
     const std::string unit = one_of({"rows", "groups", order == "n, id" ? "rows" : "range"});
     const Texts offsets = unit == "range" && order[0] == 't' ? Texts{"7h", "7d", "calendar(1, 0, 0, '')"}
-                                                             : Texts{"0", "1", "2", "7", "40"};
+                                                             : Texts{"0", "1", "2", "7", "40", "150"};
     const auto bound = [&](uint32_t place) {
       if (place == 2) return std::string("current row");
       return (place % 4 == 0 ? "unbounded" : one_of(offsets)) + (place < 2 ? " preceding" : " following");
@@ -226,6 +226,23 @@ TEST(WeightedOver, AChangeReadsOnlyTheRowsNearIt) {
     }
     EXPECT_EQ(task.apply(all), 1) << items;
   }
+}
+
+// One row in the middle of the frames has so many copies that an epoch which evaluates it takes a second step.
+TEST(WeightedOver, ANewLastRowDoesNotEvaluateItsFrame) {
+  const std::string frame = " over (order by n range between 2000 preceding and 100 preceding)";
+  const std::string items = "a = sum(x)" + frame + ", b = max(x)" + frame + ", c = first_value(x)" + frame;
+  WindowTask task(items);
+  Weights rows = {{plain_row(1000, 5), 140'000}};
+  for (int n = 0; n < 2200; n += 4) rows[plain_row(n, n % 7)] += 1;
+  EXPECT_GT(task.apply(rows), 1);
+  for (int n = 2200; n < 2400; n += 4) {
+    rows[plain_row(n, n % 9)] = 1;
+    EXPECT_EQ(task.apply({{plain_row(n, n % 9), 1}}), 1) << n;
+  }
+  WindowTask whole(items);
+  whole.apply(rows);
+  EXPECT_TRUE(task.results == whole.results);
 }
 }  // namespace
 }  // namespace rs::over_operator_test
