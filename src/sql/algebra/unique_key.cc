@@ -38,6 +38,40 @@ UniqueKey key_of_first_rows(const Relation& top, const UniqueKey& input) {
                             : std::nullopt;
   return key ? key : input;
 }
+
+// Appends the pairs of columns that inner joins have made equal in all these rows.
+void add_equal_columns(const Relation& rows, std::vector<std::pair<ColumnId, ColumnId>>* pairs) {
+  using enum Relation::Kind;
+  if (rows.kind != kJoin && rows.kind != kFilter && rows.kind != kOver) return;
+  add_equal_columns(*rows.input(), pairs);
+  if (rows.kind != kJoin || rows.join != JoinKind::kInner) return;
+  add_equal_columns(*rows.inputs[1], pairs);
+  const auto is_plain = [](const Expr& value) { return value.is_column() || value.is_call("collate"); };
+  for (const Expr& condition : rows.conditions) {
+    if (!condition.is_call("=") || !std::ranges::all_of(condition.arguments, is_plain)) continue;
+    const std::optional<ColumnId> a = identified_column(condition.arguments[0]),
+                                  b = identified_column(condition.arguments[1]);
+    if (a && b) pairs->insert(pairs->end(), {{*a, *b}, {*b, *a}});
+  }
+}
+
+// Replaces each column of the key that the projection drops by the nearest equal one that it keeps.
+ColumnSet with_kept_columns(const ColumnSet& key, const Relation& projection) {
+  const auto is_kept = [&projection](ColumnId id) { return projected_key({id}, projection.outputs).has_value(); };
+  if (std::ranges::all_of(key, is_kept)) return key;
+  std::vector<std::pair<ColumnId, ColumnId>> pairs;
+  add_equal_columns(*projection.input(), &pairs);
+  ColumnSet kept;
+  for (const ColumnId id : key) {
+    std::vector<ColumnId> equal = {id};
+    for (size_t i = 0; i < equal.size(); ++i)
+      for (const auto& [from, to] : pairs)
+        if (from == equal[i] && std::ranges::count(equal, to) == 0) equal.push_back(to);
+    const auto found = std::ranges::find_if(equal, is_kept);
+    kept.insert(found != equal.end() ? *found : id);
+  }
+  return kept;
+}
 }  // namespace
 
 std::optional<ColumnId> identified_column(const Expr& value) {
@@ -72,7 +106,7 @@ UniqueKey projected_key(const ColumnSet& key, const std::vector<Output>& outputs
   return copies;
 }
 
-UniqueKey unique_key(const RelationPtr& root) {
+UniqueKey unique_key(const RelationPtr& root, KeyCopies copies) {
   using enum Relation::Kind;
   std::map<RelationPtr, UniqueKey> keys;
   for (const RelationPtr& relation : in_dependency_order({root})) {
@@ -80,7 +114,9 @@ UniqueKey unique_key(const RelationPtr& root) {
     const bool repeats_rows = relation->kind == kUnion || relation->kind == kUnnest || relation->kind == kTimeWindow;
     UniqueKey& key = keys[relation] = repeats_rows ? std::nullopt : input;
     if (relation->kind == kAggregate) key = columns_of(Relation{.kind = kProject, .outputs = relation->outputs});
-    if (relation->kind == kProject && input) key = projected_key(*input, relation->outputs);
+    if (relation->kind == kProject && input)
+      key = projected_key(copies == KeyCopies::kOnlyItself ? *input : with_kept_columns(*input, *relation),
+                          relation->outputs);
     if (relation->kind == kJoin || relation->as_of == AsOf::kNow)
       key = key_of_join(*relation, input, keys.at(relation->inputs[1]));
     // The first row of a key comes again after its time to live.

@@ -13,5 +13,8 @@ using UniqueKey = std::optional<ColumnSet>;
 std::optional<ColumnId> identified_column(const Expr& value);
 UniqueKey key_of_values(const std::vector<Expr>& values);  // The columns that these identify, if all of them do.
 UniqueKey projected_key(const ColumnSet& key, const std::vector<Output>& outputs);
-UniqueKey unique_key(const RelationPtr& root);
+// What stands for a column of the key after a projection. With the second, the key does not depend on which input of an
+// inner join is the left one.
+enum class KeyCopies : uint8_t { kOnlyItself, kAlsoEqualColumns };
+UniqueKey unique_key(const RelationPtr& root, KeyCopies copies = KeyCopies::kOnlyItself);
 }  // namespace rs::sql

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "plan/job.h"
 #include "sql/algebra/keys.h"
 #include "sql/algebra/unique_key.h"
@@ -13,9 +14,10 @@
 namespace rs::sql {
 namespace {
 // Returns nothing if the verbs must find the key.
-std::string key_columns(const Sink& sink) {
+std::string key_columns(const Sink& sink, const Rules& rules) {
+  const KeyCopies copies = rules.orders_joins_by_keys ? KeyCopies::kAlsoEqualColumns : KeyCopies::kOnlyItself;
   std::vector<std::string> names;
-  for (const ColumnId id : unique_key(sink.relation).value_or(ColumnSet())) {
+  for (const ColumnId id : unique_key(sink.relation, copies).value_or(ColumnSet())) {
     const auto column = std::ranges::find(sink.columns, id, [](const auto& each) { return each.second; });
     if (column == sink.columns.end() || column->first.find(',') != std::string::npos) return "";
     names.push_back(column->first);
@@ -38,7 +40,7 @@ SinkSpec Emitter::sink_of_changes(const Sink& sink) {
   if (spec.settings.contains("changes") && (has_key || spec.settings.at("changes") == "weights")) return spec;
   if (spec.is_view() || (spec.connector().takes_deletions && !spec.settings.contains("mode"))) {
     if (!spec.is_view() && !only_replaces_and_expires(*sink.relation)) spec.settings.try_emplace("changes", "upserts");
-    if (const std::string key = key_columns(sink); !key.empty()) spec.settings.try_emplace("key", key);
+    if (const std::string key = key_columns(sink, *builder_.rules); !key.empty()) spec.settings.try_emplace("key", key);
     return spec;
   }
   if (sink.text().empty() && (output_ == StandardOutput::kTerminal || explains_)) {
