@@ -389,6 +389,14 @@ class JoinOperator final : public StatefulOperator {
   std::array<Row, kBatchRows> rows_;
   std::string buffer_;
 };
+
+bool has_valid_range(const JoinSpec& spec) {
+  if (!spec.range) return !spec.has_flag || spec.may_have_range();
+  const auto& [left, right] = spec.range->sides;
+  return spec.may_have_range() && (left.lower || left.upper) && left.lower.has_value() == right.upper.has_value() &&
+         left.upper.has_value() == right.lower.has_value() &&
+         (!spec.range->unused_side || (spec.has_flag && *spec.range->unused_side <= kRightSide));
+}
 }  // namespace
 }  // namespace joins
 
@@ -410,6 +418,8 @@ VerbDecoder weighted_join_decoder() {
 void JoinVerb::write_options(StructWriter& out) const { out(JoinSpec(spec)); }
 
 Status JoinVerb::check() const {
+  for (size_t side = kLeftSide; spec.range && side <= kRightSide; ++side)
+    RS_RETURN_IF_ERROR(rows::check_program(spec.range->sides[side].program, spec.range->sides[side].slots()));
   const int64_t within = spec.within_micros.value_or(0);
   const bool has_valid_windows = !spec.windows || (spec.windows->is_valid() && !spec.within_micros);
   const bool needs_watermark = spec.windows || spec.follows_epoch_time;
@@ -423,10 +433,10 @@ Status JoinVerb::check() const {
                                  !(spec.as_of != AsOf::kNo && (spec.is_timed() || spec.tests_matches())) &&
                                  !(spec.has_weights && (spec.tests_matches() || spec.as_of == AsOf::kNow));
   if (spec.condition) RS_RETURN_IF_ERROR(rows::check_program(*spec.condition, {}));
-  if (has_valid_windows && has_valid_shift && has_valid_options && (may_wait || !spec.waits_for_right()) &&
-      spec.inequalities.size() <= most_inequalities && !(spec.has_weights && needs_watermark) && within >= 0 &&
-      within <= kMaxSpanMicros && spec.right_values > 0 && spec.right_values <= rows::kMaxSlots &&
-      (spec.is_timed() || !spec.follows_epoch_time))
+  if (has_valid_windows && has_valid_shift && has_valid_options && joins::has_valid_range(spec) &&
+      (may_wait || !spec.waits_for_right()) && spec.inequalities.size() <= most_inequalities &&
+      !(spec.has_weights && needs_watermark) && within >= 0 && within <= kMaxSpanMicros && spec.right_values > 0 &&
+      spec.right_values <= rows::kMaxSlots && (spec.is_timed() || !spec.follows_epoch_time))
     return Ok();
   return make_error(ErrorId::kStateDamaged, "a join of the stored plan is malformed");
 }
@@ -438,8 +448,10 @@ VerbFacts JoinVerb::facts() const {
 }
 
 std::string JoinVerb::computation() const {
-  if (spec.version() < 6) return "";
-  JoinSpec fixed = spec;  // How long it waits and keeps its rows does not change their form.
+  if (spec.version() < 6 && !spec.has_weights) return "";
+  JoinSpec fixed = spec;  // How long it waits and keeps its rows, and how it finds them, does not change their form.
+  fixed.range.reset();
+  fixed.has_flag = false;
   fixed.table_delay_micros = fixed.table_idle_micros = 0;
   fixed.expiry_micros = std::min<int64_t>(spec.expiry_micros, 1);
   return std::string(form().name) + write_fields(std::move(fixed));

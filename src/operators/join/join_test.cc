@@ -41,13 +41,15 @@ class TestTask final : private Emitter {
   void run_epoch(const std::array<std::string, 2>& payloads, const TimeProgress& progress) {
     for (const size_t side : {kLeftSide, kRightSide})
       if (!payloads[side].empty()) work_->chunk(side, make_chunk({}, {}, PayloadKind::kEntries, payloads[side], 0));
-    work_->seal();
-    io::Wake wake;
-    do {
-      ++steps;
-    } while (!work_->run({.progress = progress}, &wake).value());
     log_.push_back({"", progress});
-    for (const Chunk& change : work_->changes()) log_.back().first += *change.payload;
+    do {
+      work_->seal();
+      io::Wake wake;
+      do {
+        ++steps;
+      } while (!work_->run({.progress = progress}, &wake).value());
+      for (const Chunk& change : work_->changes()) log_.back().first += *change.payload;
+    } while (work_->wants_another_part());
   }
   void snapshot() {
     log_ = {{"", log_.back().second}};
@@ -365,6 +367,41 @@ TEST(DedupWithin, DecidesInTheOrderOfTimeThroughRestarts) {
     ASSERT_EQ(task.lines, wanted) << "seed " << seed;
     ASSERT_EQ(task.keys(), 0u) << "seed " << seed;
   }
+}
+
+// The rows of both sides are one integer, and the left one must be the greater.
+JoinSpec join_with_limit() {
+  const rows::Program first_value = {2, {rows::Parse{{.kind = rows::InputFormat::Kind::kTyped}, 0, {{.slot = 1}}}}};
+  JoinSpec spec{.has_weights = true, .range = JoinRange{.unused_side = kRightSide}, .has_flag = true};
+  spec.range->sides = {{{.program = first_value, .upper = 1}, {.program = first_value, .lower = 1}}};
+  return spec;
+}
+
+std::string weighted_entry(char side, int value, bool is_deletion = false) {
+  std::string entry;
+  put_string(&entry, "key");
+  put_string(&entry, absl::StrCat(is_deletion ? "\1" : "\2", std::string(1, side), "i:", value));
+  return entry;
+}
+
+TEST(WeightedRange, AMovingLimitEmitsOnlyTheRowsThatItPasses) {
+  TestScratch disk(3000);
+  TestTask task(make_verb<JoinVerb>(join_with_limit()), &disk.scratch);
+  std::string rows;
+  for (int value = 0; value < 4000; value += 2) rows += weighted_entry('L', value);
+  task.run_epoch({rows, weighted_entry('R', 1001)}, {});
+  EXPECT_EQ(task.lines.size(), 1499U);
+  for (int limit = 1001; limit < 1017; limit += 4) {
+    if (limit % 8 == 1) task.snapshot();
+    task.restart();
+    task.lines.clear();
+    task.run_epoch({"", weighted_entry('R', limit + 4) + weighted_entry('R', limit, true)}, {});
+    EXPECT_EQ(task.lines,
+              (std::vector{absl::StrCat("i:", limit + 1, "\t\t\ti:-1"), absl::StrCat("i:", limit + 3, "\t\t\ti:-1")}));
+  }
+  task.lines.clear();
+  task.run_epoch({"", weighted_entry('R', 1018) + weighted_entry('R', 1017, true)}, {});
+  EXPECT_EQ(task.lines, (std::vector<std::string>{"i:1018\t\t\ti:-1", "i:1018\ti:1018\tb:1\ti:1"}));
 }
 
 TEST(JoinWords, AnySequenceOfWordsIsParsedOrGetsACaretInsideTheStage) {

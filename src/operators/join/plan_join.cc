@@ -11,6 +11,7 @@
 #include "format/change_lines.h"
 #include "operators/join/join.h"
 #include "operators/join/later_condition.h"
+#include "operators/join/later_range.h"
 #include "operators/join/specs.h"
 #include "operators/planning/error_names.h"
 #include "operators/planning/event_time.h"
@@ -84,12 +85,12 @@ void take_condition(const rows::Program& after, size_t left_values, JoinSpec* sp
   if (!spec->within_micros) spec->inequalities = best_inequalities(std::move(found));
 }
 
-// The result is true without a test if the flag is null.
-rows::Expression flagged_condition(const rows::Expression& condition, rows::Slot flag) {
-  const rows::Expression is_tested = rows::call_expression("is_null", {rows::column_expression(flag, "flag")});
-  rows::Expression either = rows::call_expression("", {is_tested, condition});
-  either.nodes.back().kind = rows::Node::Kind::kOr;
-  return either;
+// An input that carries no values contributes one null to the joined line.
+std::array<uint32_t, 2> values_in(const std::array<JoinInputProgram, 2>& programs) {
+  const auto of = [&](size_t side) {
+    return static_cast<uint32_t>(std::max<size_t>(programs[side].carried.size(), 1));
+  };
+  return {of(kLeftSide), of(kRightSide)};
 }
 
 class JoinPlanner {
@@ -113,33 +114,39 @@ class JoinPlanner {
     for (JoinInputSpec& input : inputs_) input.packs_words = rules.packs_words && has_buckets;
     const bool has_range = rules.joins_ranges && spec_.type == JoinType::kInner && !spec_.is_timed() && has_buckets;
     const bool may_filter = rules.uses_statistics && !spec_.is_timed() && has_buckets;
+    const bool has_weighted_range = rules.joins_weighted_ranges && spec_.may_have_range();
+    spec_.has_flag = has_weighted_range && join_.condition;
     spec_.shift_micros = inputs_[kLeftSide].shift_micros = moves_[kLeftSide] - moves_[kRightSide];
     if (std::abs(spec_.shift_micros) > kMaxSpanMicros)
       return refuse("the two times are moved apart by more than ten years", "use at most 3660d");
 
     const auto verb = std::make_shared<JoinVerb>(spec_);
     verb->stores_right = join_.stores_right || verb->traits().awaits_table;
-    RowJoin join{.inputs = {input_of(kLeftSide), input_of(kRightSide)},
-                 .right_name = names_[kRightSide],
-                 .is_named = join_.name.has_value(),
-                 .shared_keys = shared_keys_,
-                 .windowed = window_.has_value(),
-                 .has_weights = spec_.has_weights,
-                 .has_flag = tests_pairs(),
-                 .complete = [verb, has_range, may_filter, tests = tests_pairs(), inputs = senders(),
-                              keys = key_names_](std::array<JoinInputProgram, 2> programs, const rows::Program& after) {
-                   if (tests) take_condition(after, programs[kLeftSide].carried.size(), &verb->spec);
-                   if (has_range)
-                     verb->spec.inequalities = inequalities_after(after, programs[kLeftSide].carried.size());
-                   complete(inputs, keys, std::move(programs), verb.get());
-                   if (may_filter) add_filtering_inputs(after, verb.get());
-                 }};
+    RowJoin join{
+        .inputs = {input_of(kLeftSide), input_of(kRightSide)},
+        .right_name = names_[kRightSide],
+        .is_named = join_.name.has_value(),
+        .shared_keys = shared_keys_,
+        .windowed = window_.has_value(),
+        .has_weights = spec_.has_weights,
+        .has_flag = tests_pairs() || spec_.has_flag,
+        .complete = [verb, has_range, has_weighted_range, may_filter, tests = tests_pairs(), inputs = senders(),
+                     keys = key_names_](std::array<JoinInputProgram, 2> programs, const rows::Program& after,
+                                        std::span<const rows::Slot> results) {
+          if (tests) take_condition(after, programs[kLeftSide].carried.size(), &verb->spec);
+          if (has_range) verb->spec.inequalities = inequalities_after(after, programs[kLeftSide].carried.size());
+          if (has_weighted_range) verb->spec.range = later_range(after, results, values_in(programs));
+          complete(inputs, keys, std::move(programs), verb.get());
+          if (may_filter) add_filtering_inputs(after, verb.get());
+        }};
     RowBuilder& joined = *rows_[kLeftSide];
     rows_[kRightSide]->take_program(join.inputs[kRightSide].results);
     const std::optional<rows::Slot> flag = joined.read_join(std::move(join));
     if (join_.condition) {
       RS_ASSIGN_OR_RETURN(condition, rows::bind_condition(*join_.condition, stage_.text, joined.scope()));
-      joined.add_step(rows::Filter{tests_pairs() ? flagged_condition(condition, flag.value()) : condition});
+      // An `and` within flagged_condition() would go on after a null, unlike a filter.
+      for (const rows::Expression& each : spec_.has_flag ? conjuncts_of(condition) : std::vector{condition})
+        joined.add_step(rows::Filter{tests_pairs() || spec_.has_flag ? flagged_condition(each, flag.value()) : each});
     }
     if (!emits_pairs(spec_.type)) joined.forget_right_input();
     if (!spec_.has_weights) mark_times(&joined);
@@ -170,7 +177,7 @@ class JoinPlanner {
 
   static void complete(std::array<weighted::WeightedJoinInput, 2> senders, const std::string& keys,
                        std::array<JoinInputProgram, 2> programs, JoinVerb* verb) {
-    verb->spec.right_values = static_cast<uint32_t>(std::max<size_t>(programs[kRightSide].carried.size(), 1));
+    verb->spec.right_values = values_in(programs)[kRightSide];
     verb->spec.stored_form = absl::StrCat("keys", keys, "; left ", absl::StrJoin(programs[kLeftSide].labels, ", "),
                                           "; right ", absl::StrJoin(programs[kRightSide].labels, ", "));
     if (verb->spec.tests_matches()) verb->spec.stored_form += "; " + std::string(word_of(verb->spec.type));

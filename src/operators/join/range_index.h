@@ -13,18 +13,11 @@
 
 #include "absl/container/node_hash_map.h"
 #include "engine/spill/state_store.h"
+#include "operators/join/range_bound.h"
 #include "operators/join/specs.h"
 #include "rows/value/arena.h"
 
 namespace rs::joins {
-// A value as far as it decides an inequality. Two bounds of the same kind are ordered as their values are, or equal.
-struct RangeBound {
-  enum class Kind : uint8_t { kNull, kUnordered, kNumber, kTime, kDuration, kWord, kBytes };
-  Kind kind = Kind::kNull;
-  double number = 0;
-  std::string_view text = {};
-};
-
 // The records of one bucket, sorted by the first inequality, and a tree with the best bound of the second.
 class SortedBucket {
  public:

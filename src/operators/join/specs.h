@@ -24,6 +24,22 @@ struct JoinInequality {
 };
 constexpr size_t kMostJoinInequalities = 2;
 
+// The same for a join with weights. The lower bound of each row must not exceed the upper one of the other row.
+struct JoinRange {
+  struct Side {
+    rows::Program program = {};                        // It reads the values of a stored row.
+    std::optional<rows::Slot> lower = {}, upper = {};  // With one inequality, each side has one of them.
+    // A single bound stands for both.
+    std::array<rows::Slot, 2> slots() const {
+      return {lower.value_or(upper.value_or(0)), upper.value_or(lower.value_or(0))};
+    }
+  };
+  std::array<Side, 2> sides = {};
+  // Only the inequalities read this side. A pair that certainly meets them has nulls for it and for the flag, so its
+  // line stays the same when a row of this side replaces another.
+  std::optional<uint32_t> unused_side = {};
+};
+
 // What the tasks of a join need to know.
 struct JoinSpec {
   static constexpr StoredForm kForm = {.name = "join"};
@@ -48,15 +64,21 @@ struct JoinSpec {
   // With weights: if it is positive, the rows of each input that only appends are forgotten after so long.
   int64_t expiry_micros = 0;
   std::array<bool, 2> expires = {};  // By side.
+  // These two require may_have_range(). With the second, a flag precedes the weight of each line, and the condition
+  // after the join is tested only if that is not null.
+  std::optional<JoinRange> range = {};
+  bool has_flag = false;
 
   bool is_timed() const { return within_micros || windows; }
   bool tests_matches() const { return !emits_pairs(type) || condition; }
   // It decides each left row when the right input is complete. Such a join has neither times nor weights.
   bool waits_for_right() const { return tests_matches() && !within_micros; }
   bool marks_matches() const { return type == JoinType::kLeft && !condition; }
+  bool may_have_range() const { return has_weights && type == JoinType::kInner && !is_timed() && as_of == AsOf::kNo; }
   // Its state keeps the rows of each key in order, and its senders are those of a join with weights.
   bool has_ordered_state() const { return has_weights || as_of != AsOf::kNo || (tests_matches() && within_micros); }
   uint8_t version() const {
+    if (range || has_flag) return 7;
     if (as_of != AsOf::kNo || expiry_micros != 0 || (tests_matches() && within_micros)) return 6;
     return waits_for_right() ? 5 : !inequalities.empty() ? 4 : shift_micros != 0 ? 3 : 1;
   }
@@ -135,10 +157,10 @@ VerbDecoder join_input_decoder();
 VerbDecoder weighted_join_decoder();
 VerbDecoder dedup_within_decoder();
 
-// Stores a flag, with 2, 4, 6 or 8 added in versions 3 to 6. Returns the version, or 1 for the first two.
+// Stores a flag, with 2, 4, 6, 8 or 10 added in versions 3 to 7. Returns the version, or 1 for the first two.
 template <class Fields>
 uint8_t flag_and_version(bool& flag, uint8_t version, Fields& f) {
-  enum Byte : uint8_t { kFlag = 1, kThird = 2, kHighest = 9 };
+  enum Byte : uint8_t { kFlag = 1, kThird = 2, kHighest = 11 };
   auto byte = static_cast<Byte>((flag ? kFlag : 0) | (version >= 3 ? 2 * (version - 2) : 0));
   f(choice(byte, kHighest));
   flag = (byte & kFlag) != 0;
@@ -147,6 +169,11 @@ uint8_t flag_and_version(bool& flag, uint8_t version, Fields& f) {
 template <class Fields>
 void fields_of(JoinInequality& inequality, Fields& f) {
   f(inequality.cells[kLeftSide], inequality.cells[kRightSide], inequality.is_left_lesser);
+}
+template <class Fields>
+void fields_of(JoinRange& range, Fields& f) {
+  for (JoinRange::Side& side : range.sides) f(side.program, side.lower, side.upper);
+  f(range.unused_side);
 }
 template <class Fields>
 void fields_of(JoinSpec& spec, Fields& f) {
@@ -160,6 +187,7 @@ void fields_of(JoinSpec& spec, Fields& f) {
   if (version >= 6)
     f(choice(spec.as_of, AsOf::kNow), spec.table_delay_micros, spec.table_idle_micros, spec.expiry_micros,
       spec.expires[kLeftSide], spec.expires[kRightSide]);
+  if (version >= 7) f(spec.range, spec.has_flag);
 }
 template <class Fields>
 void fields_of(JoinInputSpec& spec, Fields& f) {

@@ -21,7 +21,7 @@ struct RowBuilder::PendingJoin {
   RowJoin join;
   std::array<std::vector<Carried>, 2> carried = {};
   std::vector<rows::Slot> window_bounds = {};
-  std::optional<rows::Slot> last = {};  // Of the weight or the flag.
+  std::vector<rows::Slot> last = {};  // Of the flag and the weight, as far as the lines have them.
   JoinedInput left = {};
   // The labels of the values that the join emits for each input. All copies of the builder share them.
   using Labels = std::array<std::vector<std::string>, 2>;
@@ -142,8 +142,9 @@ std::optional<rows::Slot> RowBuilder::read_join(RowJoin row_join) {
   }
   std::vector<JoinedInput> inputs;
   for (const size_t side : {0, 1}) inputs.push_back(carry_input(side, pending.get()));
-  pending->last = join.has_weights || join.has_flag ? std::optional(new_slot()) : std::nullopt;
-  weight_ = join.has_weights ? pending->last : std::nullopt;
+  if (join.has_flag) pending->last.push_back(new_slot());
+  if (join.has_weights) pending->last.push_back(new_slot());
+  weight_ = join.has_weights ? std::optional(pending->last.back()) : std::nullopt;
   pending->left = inputs[0];
   // complete_join() fills in the columns of this step.
   program_.steps.emplace_back(rows::Parse{.format = {.kind = rows::InputFormat::Kind::kTyped}});
@@ -153,7 +154,7 @@ std::optional<rows::Slot> RowBuilder::read_join(RowJoin row_join) {
   else
     join_columns(std::move(inputs[0]), std::move(inputs[1]));
   join_ = pending;
-  return pending->last;
+  return pending->last.empty() ? std::nullopt : std::optional(pending->last.front());
 }
 
 void RowBuilder::forget_right_input() {
@@ -336,12 +337,16 @@ void RowBuilder::complete_join(rows::Program* program, std::span<const rows::Slo
     (*pending.emitted)[side] = inputs[side].labels;
     inputs[side].program = pending.join.inputs[side].rows.take_program(needed);
   }
-  if (pending.last) line.columns.push_back({.position = position++, .slot = *pending.last});
+  for (const rows::Slot slot : pending.last) line.columns.push_back({.position = position++, .slot = slot});
   line.format.width = position;
-  // The program of a fork only reads the lines, but the join also needs the filter of its flag.
-  if (is_fork && pending.join.has_flag)
-    program->steps.insert(program->steps.end(), program_.steps.begin() + 1, program_.steps.end());
-  pending.join.complete(std::move(inputs), *program);
+  if (!is_fork || pending.last.empty()) return pending.join.complete(std::move(inputs), *program, results);
+  // The program of a fork only reads the lines, but the join also needs its filters, and what the branches can use.
+  program->steps.insert(program->steps.end(), program_.steps.begin() + 1, program_.steps.end());
+  std::vector<rows::Slot*> named = packed_slots();
+  if (window_ && window_->time) named.push_back(&*window_->time);
+  std::vector<rows::Slot> visible;
+  for (const rows::Slot* slot : named) visible.push_back(*slot);
+  pending.join.complete(std::move(inputs), *program, visible);
 }
 
 void RowBuilder::prepare_fork() {
@@ -382,7 +387,7 @@ std::vector<rows::Step> RowBuilder::computable_join_steps(std::vector<RowColumn>
     }
     if ((*join_->emitted)[side].empty()) ++width;
   }
-  if (join_->last) line.columns.push_back({.position = width++, .slot = *join_->last});
+  for (const rows::Slot slot : join_->last) line.columns.push_back({.position = width++, .slot = slot});
   known->assign(program_.slots, false);
   const auto is_known = [known](rows::Slot slot) -> bool { return (*known)[slot]; };
   (*known)[rows::kLineSlot] = true;

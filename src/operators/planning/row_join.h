@@ -5,6 +5,7 @@
 #pragma once
 #include <array>
 #include <functional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -32,12 +33,15 @@ struct RowJoin {
   std::vector<std::string> shared_keys = {};  // Keys with the same name on both sides appear only once.
   bool windowed = false;
   bool has_weights = false;  // Each line of the join ends with a weight.
-  bool has_flag = false;     // It ends with another value instead, which the first filter after the join reads.
+  bool has_flag = false;     // Before any weight, it has a value that the first filters after the join read.
 
   // take_program() calls this. The join must then emit lines of InputFormat::Kind::kTyped: the start and the end of the
   // window if it has one, and the carried values of each input. An input that carries none contributes one null.
   // A copy of the builder may call it earlier; the last call counts.
-  // `after` is the program that reads those lines, and begins with their Parse step.
-  std::function<void(std::array<JoinInputProgram, 2> inputs, const rows::Program& after)> complete = {};
+  // `after` is the program that reads those lines, and begins with their Parse step. Whatever follows it uses
+  // only the slots `results`.
+  std::function<void(std::array<JoinInputProgram, 2> inputs, const rows::Program& after,
+                     std::span<const rows::Slot> results)>
+      complete = {};
 };
 }  // namespace rs

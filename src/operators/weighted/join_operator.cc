@@ -2,8 +2,10 @@
 //
 // The rows of both inputs with one key are one group. Each change is paired with the other side as that is at the
 // moment, deletions first (R2). A row that expires is stored a second time, after a further letter and the time of its
-// expiry.
+// expiry. With a range, a change meets only some rows of the other side (ranged_rows.h).
 #include <algorithm>
+#include <array>
+#include <optional>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -13,6 +15,7 @@
 #include "operators/over/row_buffer.h"
 #include "operators/weighted/join_rows.h"
 #include "operators/weighted/operators.h"
+#include "operators/weighted/ranged_rows.h"
 #include "rows/program/lookup_table.h"
 #include "rows/value/times.h"
 
@@ -90,11 +93,19 @@ class WeightedJoinOperator final : public OrderedJoin {
       : OrderedJoin(spec, EpochInput::Order::kAny, context),
         matches_(&state_.rows()),
         probe_(&state_.rows()),
-        insertions_(context.scratch, 1) {}
+        in_range_(&state_.rows()),
+        insertions_(context.scratch, 1) {
+    if (spec.range) state_.keep_rows_in(&ranged_.emplace(*spec.range));
+  }
 
   Deadline deadline(const TimeProgress&) override { return {state_.values(Values::kCurrent).next_due()}; }
 
  private:
+  struct KeptChange {
+    std::string row;
+    int64_t weight = 0;
+  };
+
   Steps apply_epoch() override {
     while (const std::optional<Group> key = take_due(Values::kCurrent, now_micros())) {
       co_await forget_expired_rows(*key);
@@ -115,7 +126,7 @@ class WeightedJoinOperator final : public OrderedJoin {
          matches_.next()) {
       const std::string_view row = matches_.row().substr(kTimedBytes);
       add_row(key, matches_.row(), -matches_.count());
-      add_row(key, row, -matches_.count());
+      add_row(key, ranged_ ? ranged_->kept(row) : row, -matches_.count());
       if (row[0] == kRightRow && leaves_unmatched_rows(key)) {
         add_row(key, row, matches_.count());
         note_expiry(key, row, matches_.count());
@@ -141,6 +152,9 @@ class WeightedJoinOperator final : public OrderedJoin {
       const Change& change = input_.front();
       if (group.bytes.empty()) {
         emit(pair_of(typed_part(change.row), right_nulls_), change.weight);
+      } else if (KeptChange& limit = limits_[change.weight < 0 ? 0 : 1]; limit.weight == 0 && is_unused(change.row)) {
+        limit.row = ranged_.value().kept(change.row);
+        limit.weight = change.weight;
       } else if (change.weight < 0 || broken(Variant::kJoinInsertsFirst)) {
         co_await apply(group, change.row, change.weight);
       } else {
@@ -150,6 +164,7 @@ class WeightedJoinOperator final : public OrderedJoin {
       }
       co_await pause();
     }
+    if (limits_[0].weight != 0 || limits_[1].weight != 0) co_await move_limit(group);
     for (uint64_t i = insertions_.first(); i < insertions_.end(); ++i) {
       const std::string_view stored = insertions_.at(i);
       if (stored.empty()) break;
@@ -161,18 +176,65 @@ class WeightedJoinOperator final : public OrderedJoin {
     if (spec_.marks_matches()) co_await emit_differences();
   }
 
-  // Rows without a match are collected as differences, because one may lose its last match and gain another.
+  bool is_unused(std::string_view row) const {
+    return spec_.range && spec_.range->unused_side == (row.starts_with(kLeftRow) ? kLeftSide : kRightSide);
+  }
+
+  // The other side does not change between the two, so the pairs that both would emit alike cancel each other.
+  Steps move_limit(Group group) {
+    const bool replaces = limits_[0].weight + limits_[1].weight == 0;
+    for (size_t i = 0; i < limits_.size(); ++i) {
+      const std::string_view other = replaces ? std::string_view(limits_[1 - i].row) : "";
+      if (limits_[i].weight != 0) co_await apply_in_range(group, limits_[i].row, limits_[i].weight, other);
+    }
+    limits_[0].weight = limits_[1].weight = 0;
+  }
+
   Steps apply(Group group, std::string_view row, int64_t weight) {
     RS_CHECK(row.size() >= (spec_.within_micros ? kTimedBytes : 1), "a row begins with its side and its time");
+    return ranged_ ? apply_in_range(group, kept_.assign(ranged_->kept(row)), weight, "")
+                   : apply_to_all(group, row, weight);
+  }
+
+  // It leaves out the rows that certainly match both `kept` and `other`, unless that is empty.
+  Steps apply_in_range(Group group, std::string_view kept, int64_t weight, std::string_view other) {
+    const RangeSearch search = ranged_.value().search_for(kept, other);
+    const std::string_view row = search.place.rest;
+    const bool is_left = row[0] == kLeftRow;
+    add_row(group, kept, weight);
+    for (in_range_.seek(group, search); in_range_.is_valid(); in_range_.next()) {
+      if (in_range_.match() != RangeMatch::kNever) {
+        const std::string_view own = typed_part(row), found = typed_part(in_range_.rest());
+        emit_pair({is_left ? own : found, is_left ? found : own}, copies_of_pair(weight, in_range_.count()),
+                  in_range_.match() == RangeMatch::kCertain ? spec_.range.value().unused_side : std::nullopt);
+      }
+      co_await pause();
+    }
+    if (spec_.expires[is_left ? kLeftSide : kRightSide]) note_expiry(group, row, weight);
+  }
+
+  int64_t copies_of_pair(int64_t weight, int64_t count) {
+    int64_t product = 0;
+    if (__builtin_mul_overflow(weight, count, &product))
+      fail(make_error(ErrorId::kValueType, "a joined row would have more than 2^63 copies"));
+    return product;
+  }
+
+  // See JoinRange::unused_side.
+  void emit_pair(std::array<std::string_view, 2> values, int64_t weight, std::optional<uint32_t> null_side = {}) {
+    if (null_side) values.at(*null_side) = nulls_.assign(std::ranges::count(values.at(*null_side), '\t'), '\t');
+    const std::string_view pair = pair_of(values[kLeftSide], values[kRightSide]);
+    emit(spec_.has_flag ? std::string_view(flagged_.assign(pair).append(null_side ? "\t" : "b:1\t")) : pair, weight);
+  }
+
+  // Rows without a match are collected as differences, because one may lose its last match and gain another.
+  Steps apply_to_all(Group group, std::string_view row, int64_t weight) {
     const bool is_left = row[0] == kLeftRow;
     if (weight < 0) add_row(group, row, weight);
     bool has_match = false, is_only_match = false;
     for (seek_matches(group, row, &matches_); is_match(row, matches_); matches_.next()) {
       const std::string_view own = typed_part(row), other = typed_part(matches_.row());
-      int64_t product = 0;
-      if (__builtin_mul_overflow(weight, matches_.count(), &product))
-        fail(make_error(ErrorId::kValueType, "a joined row would have more than 2^63 copies"));
-      emit(is_left ? pair_of(own, other) : pair_of(other, own), product);
+      emit_pair({is_left ? own : other, is_left ? other : own}, copies_of_pair(weight, matches_.count()));
       if (spec_.marks_matches() && !is_left && (!has_match || spec_.within_micros)) {
         seek_matches(group, matches_.row(), &probe_);
         is_only_match = !is_match(matches_.row(), probe_);
@@ -200,8 +262,13 @@ class WeightedJoinOperator final : public OrderedJoin {
   }
 
   Cursor matches_, probe_;
+  std::optional<RangedRows> ranged_;
+  RangeCursor in_range_;
+  // The first deletion and the first insertion of the unused side. They follow all other deletions of the group, and
+  // precede its other insertions.
+  std::array<KeptChange, 2> limits_;
   over::RowBuffer insertions_;  // Those of the present group, each after its weight.
-  std::string row_, from_;
+  std::string row_, from_, kept_, nulls_, flagged_;
 };
 }  // namespace
 

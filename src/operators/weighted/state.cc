@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "engine/log/group_payloads.h"
 #include "operators/aggregate/faults.h"
 #include "operators/aggregate/stats/big_number.h"
@@ -63,7 +64,7 @@ Status WeightedState::fold(std::string_view payload) {
       continue;
     }
     if (tag == kRowsTag)
-      rows_.add(key, bytes, stats::unzigzag(number));
+      rows_.add(key, form_ != nullptr ? form_->kept(bytes) : bytes, stats::unzigzag(number));
     else if (tag < kErasureTag)
       values_[tag - kValueTag].put(key, bytes, static_cast<int64_t>(number) ^ StateStore::kNeverDue);
     else
@@ -75,8 +76,8 @@ Status WeightedState::fold(std::string_view payload) {
 
 StatusOr<bool> WeightedState::visit_step(const Groups& sink) const {
   GroupPayloads groups(sink);
-  const auto put_row = [&groups](std::string_view group, std::string_view row, int64_t count) {
-    put_rows_entry(group, row, count, groups.of(group));
+  const auto put_row = [&](std::string_view group, std::string_view row, int64_t count) {
+    put_rows_entry(group, logged_row(row), count, groups.of(group));
   };
   const auto put_value = [&](const StateStore::Entry& entry) {
     put_value_entry(static_cast<Values>(snapshot_part_), entry, groups.of(entry.key.bytes));
@@ -90,6 +91,7 @@ StatusOr<bool> WeightedState::visit_step(const Groups& sink) const {
 
 bool WeightedState::share_with(AggregateState* empty) {
   auto& copy = dynamic_cast<WeightedState&>(*empty);
+  RS_CHECK((form_ == nullptr) == (copy.form_ == nullptr), "the copy belongs to an operator of the same verb");
   copy.errors_ = errors_;
   rows_.share_with(&copy.rows_);
   for (size_t part = 0; part < values_.size(); ++part) values_[part].share_with(&copy.values_[part]);

@@ -21,10 +21,20 @@ void put_erasure_entry(Values values, std::string_view key, std::string* payload
 
 void put_errors_entry(const RowErrors& errors, std::string* payload);  // It replaces all errors.
 
+// Lets an operator keep its rows in another order than that of their bytes in logs and snapshots.
+class RowForm {
+ public:
+  virtual ~RowForm() = default;
+  virtual std::string_view kept(std::string_view row) = 0;           // The result is valid until the next call.
+  virtual std::string_view logged(std::string_view kept) const = 0;  // The reverse, as a part of its argument.
+};
+
 class WeightedState final : public aggregate::SteppedState {
  public:
   explicit WeightedState(Scratch* scratch) : rows_(scratch), values_{StateStore(scratch), StateStore(scratch)} {}
 
+  void keep_rows_in(RowForm* form) { form_ = form; }  // REQUIRES: the state is empty.
+  std::string_view logged_row(std::string_view kept) const { return form_ != nullptr ? form_->logged(kept) : kept; }
   OrderedStore& rows() { return rows_; }
   StateStore& values(Values which) { return values_[static_cast<size_t>(which)]; }
   RowErrors& errors() { return errors_; }  // Those of the rows that would have reached the operator (R9).
@@ -44,5 +54,6 @@ class WeightedState final : public aggregate::SteppedState {
   mutable std::array<StateStore, 2> values_;
   mutable size_t snapshot_part_ = 0;
   RowErrors errors_;
+  RowForm* form_ = nullptr;
 };
 }  // namespace rs::weighted

@@ -52,14 +52,15 @@ StatusOr<bool> read_lines_step(const TaskSpec& task, AggregateState* state, std:
 
 StatusOr<bool> read_input_step(AggregateState* state, int sign, std::string* entries) {
   std::string weight;
-  return dynamic_cast<WeightedState&>(*state).rows().scan_step(
-      [&](std::string_view group, std::string_view row, int64_t count) {
-        weight.clear();
-        put_varint(&weight, stats::zigzag(sign * count));
-        put_string(entries, group);
-        put_varint(entries, weight.size() + row.size());
-        entries->append(weight).append(row);
-      });
+  auto& stored = dynamic_cast<WeightedState&>(*state);
+  return stored.rows().scan_step([&](std::string_view group, std::string_view kept, int64_t count) {
+    const std::string_view row = stored.logged_row(kept);
+    weight.clear();
+    put_varint(&weight, stats::zigzag(sign * count));
+    put_string(entries, group);
+    put_varint(entries, weight.size() + row.size());
+    entries->append(weight).append(row);
+  });
 }
 
 }  // namespace rs::weighted

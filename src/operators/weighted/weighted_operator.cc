@@ -121,11 +121,12 @@ std::string* WeightedOperator::log_entry(size_t bytes) {
 }
 
 void WeightedOperator::add_row(const Group& group, std::string_view row, int64_t weight) {
-  if (add_row_unchecked(group, row, weight) < 0) fail_negative_count(typed_part(row));
+  if (add_row_unchecked(group, row, weight) < 0) fail_negative_count(typed_part(state_.logged_row(row)));
 }
 
 int64_t WeightedOperator::add_row_unchecked(const Group& group, std::string_view row, int64_t weight) {
-  put_rows_entry(group.bytes, row, weight, log_entry(group.bytes.size() + row.size()));
+  const std::string_view logged = state_.logged_row(row);
+  put_rows_entry(group.bytes, logged, weight, log_entry(group.bytes.size() + logged.size()));
   return state_.rows().add(group, row, weight);
 }
 

@@ -8,8 +8,10 @@
 #include "plan/syntax/compiled_stage.h"
 #include "rows/expr/printer.h"
 #include "sql/algebra/keys.h"
+#include "sql/algebra/rewrites.h"
 #include "sql/algebra/time_difference.h"
 #include "sql/emit/emitter.h"
+#include "sql/optimize/conditions.h"
 #include "sql/optimize/event_order.h"
 #include "sql/optimize/range_joins.h"
 
@@ -33,6 +35,22 @@ Expr later_by(Expr time, int64_t micros) {
   if (micros <= 0) return time;
   return call_expr("+", types::kTimestampUtc,
                    {call_expr("cast_time", types::kTimestampUtc, {time}), interval_expr(micros)});
+}
+
+// What an inner join with weights can make of its conditions other than equalities. With kLimit, those are all the
+// range, and nothing else uses one of the inputs.
+enum class WeightedRange : uint8_t { kNone, kRange, kLimit };
+
+// The join takes only the first conditions, so inequalities move ahead of others where no error depends on that.
+WeightedRange find_weighted_range(const Relation& join, const ColumnSet& needed, std::vector<Expr>* conditions) {
+  const ColumnSet left = columns_of(*join.inputs[0]), right = columns_of(*join.inputs[1]);
+  const auto compares = [&](const Expr& each) { return inequality_of(each, left, right) && !uses_now(each); };
+  std::stable_partition(conditions->begin(), std::ranges::find_if_not(*conditions, never_fails), compares);
+  if (conditions->empty() || !compares(conditions->front())) return WeightedRange::kNone;
+  const bool is_whole = conditions->size() == 1 || (conditions->size() == 2 && compares(conditions->back()) &&
+                                                    encloses_range(*conditions, left, right));
+  const bool uses_one_input = std::ranges::includes(left, needed) || std::ranges::includes(right, needed);
+  return is_whole && uses_one_input ? WeightedRange::kLimit : WeightedRange::kRange;
 }
 }  // namespace
 
@@ -171,8 +189,13 @@ Pipeline Emitter::join(const Relation& relation) {
       (has_one_row(*relation.inputs[0]) || (is_inner && has_one_row(*relation.inputs[1]))) &&
       std::ranges::any_of(split.keys, [](auto& key) { return is_loose(key.first) || is_loose(key.second); }))
     split = {.others = relation.conditions};
-  if (split.keys.empty() && builder_.rules->joins_ranges && !relation.is_live && !relation.has_changes &&
-      encloses_range(split.others, columns_of(*relation.inputs[0]), columns_of(*relation.inputs[1])))
+  const WeightedRange range =
+      builder_.rules->joins_weighted_ranges && is_inner && !bound && (left_flow.changes || right_flow.changes)
+          ? find_weighted_range(relation, needed(relation), &split.others)
+          : WeightedRange::kNone;
+  const bool sorts = builder_.rules->joins_ranges && !relation.is_live && !relation.has_changes &&
+                     encloses_range(split.others, columns_of(*relation.inputs[0]), columns_of(*relation.inputs[1]));
+  if (split.keys.empty() && (sorts || range != WeightedRange::kNone))
     split.keys.emplace_back(integer_expr(1), integer_expr(1));
   if (split.keys.empty()) split.keys = {key_of_cross_join(relation, &left, &right)};
   if (bound) split.keys.emplace_back(bound->left, bound->right);
@@ -201,10 +224,11 @@ Pipeline Emitter::join(const Relation& relation) {
     operands.stores_right =
         builder_.optimizes && !relation.is_live && relation.inputs[1]->rows <= relation.inputs[0]->rows;
   }
-  if (!is_inner && !split.others.empty()) operands.condition = left.syntax_of_pair(all_of(split.others), right);
+  const bool takes_condition = !is_inner || range == WeightedRange::kLimit;
+  if (takes_condition && !split.others.empty()) operands.condition = left.syntax_of_pair(all_of(split.others), right);
   left.link(compiled_stage("join", std::move(operands)), right, relation.at, join_words(relation));
   if (emits_pairs(type)) left.append_columns(right);
-  if (is_inner && !split.others.empty()) left.filter(all_of(split.others), relation.at);
+  if (!takes_condition && !split.others.empty()) left.filter(all_of(split.others), relation.at);
   return left;
 }
 }  // namespace rs::sql
