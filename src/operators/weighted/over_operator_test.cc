@@ -188,6 +188,22 @@ TEST(WeightedOver, ChangesGiveTheResultsOfTheCurrentRows) {
   EXPECT_GT(spills, 0);
 }
 
+// The first row's spelling stands for all others, long after that row has left the frame.
+TEST(WeightedOver, ADeletionRepeatsTheSpellingOfADistinctValue) {
+  const auto row = [](int n) { return absl::StrCat(R"("id":1,"k":0,"n":)", n, R"(,"x":)", n == 0 ? "1.5" : "1.50"); };
+  for (const std::string unit : {"rows", "range"}) {
+    const std::string items = "r = sum(distinct x) over (order by n " + unit + " 3 preceding)";
+    Weights rows;
+    for (int n = 0; n < 100; ++n) rows[row(n)] = 1;
+    WindowTask task(items), whole(items);
+    task.apply(rows);
+    task.apply({{row(99), -1}});
+    rows.erase(row(99));
+    whole.apply(rows);
+    EXPECT_TRUE(task.results == whole.results) << items;
+  }
+}
+
 std::string plain_row(int n, int x) { return absl::StrCat(R"("id":)", x, R"(,"k":0,"n":)", n, R"(,"x":)", x); }
 
 // Two rows have so many copies that an epoch which evaluates either of them takes a second step.
