@@ -18,6 +18,7 @@ constexpr size_t kMallocOverhead = 8, kMallocStep = 16;
 constexpr size_t kFewestNodesForPool = size_t{32} << 10, kMostPooledBytes = 96;
 
 size_t allocation_bytes(const Node& node) { return sizeof(Node) + node.key_bytes + node.capacity; }
+bool suits_value(const Node& node, size_t bytes) { return bytes <= node.capacity && node.capacity <= 4 * bytes + 64; }
 }  // namespace
 
 NodeTable::NodeTable() { resize(kFewestSlots); }
@@ -96,10 +97,14 @@ void NodeTable::append(Slot* slot, std::string_view bytes) {
 
 void NodeTable::assign(Slot* slot, std::string_view value) {
   Node& node = *slot->node;
-  if (value.size() > node.capacity || node.capacity > 4 * value.size() + 64)
-    return move_node(slot, value, value.size() + value.size() / 8);
+  if (!suits_value(node, value.size())) return move_node(slot, value, value.size() + value.size() / 8);
   if (!value.empty()) std::memmove(node.data() + node.key_bytes, value.data(), value.size());
   node.value_bytes = value.size();
+}
+
+void NodeTable::resize_value(Slot* slot, size_t bytes) {
+  if (!suits_value(*slot->node, bytes)) move_node(slot, slot->node->value().substr(0, bytes), bytes + bytes / 8);
+  slot->node->value_bytes = bytes;
 }
 
 // Later slots of the cluster move back, so the table needs no tombstones.

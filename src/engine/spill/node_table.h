@@ -60,6 +60,7 @@ class NodeTable {
   Slot* insert(uint64_t hash, std::string_view key, std::string_view value);  // The key must be absent.
   void append(Slot* slot, std::string_view bytes);                            // The node may move.
   void assign(Slot* slot, std::string_view value);  // Likewise. The value may lie in the node.
+  void resize_value(Slot* slot, size_t bytes);      // Likewise. It keeps the beginning of the value.
   void remove(Slot* slot);
   void clear();
 

@@ -29,6 +29,7 @@ class StateStore::Body final : private Scratch::Holder {
   std::optional<Entry> get(const Key& key);
   void append(const Key& key, std::string_view bytes, int64_t due);
   void put(const Key& key, std::string_view value, int64_t due);
+  std::span<char> edit(const Key& key, size_t bytes);
   void erase(const Key& key);
   void clear();
   std::optional<Entry> take_due(int64_t time);
@@ -155,6 +156,14 @@ void StateStore::Body::put(const Key& key, std::string_view value, int64_t due) 
     table_.assign(slot, value);
   slot->node->kind = Kind::kPut;
   set_due(*slot, due);
+}
+
+std::span<char> StateStore::Body::edit(const Key& key, size_t bytes) {
+  Slot* const slot = find_whole(key);
+  RS_CHECK(slot != nullptr, "the key has a value");
+  table_.resize_value(slot, bytes);
+  slot->node->is_dirty = true;
+  return {slot->node->data() + slot->node->key_bytes, bytes};
 }
 
 void StateStore::Body::erase(const Key& key) {
@@ -343,6 +352,7 @@ void StateStore::prefetch(std::span<const Key> keys) const { body_->prefetch(key
 std::optional<StateStore::Entry> StateStore::get(const Key& key) { return body_->get(key); }
 void StateStore::append(const Key& key, std::string_view bytes, int64_t due) { body_->append(key, bytes, due); }
 void StateStore::put(const Key& key, std::string_view value, int64_t due) { body_->put(key, value, due); }
+std::span<char> StateStore::edit(const Key& key, size_t bytes) { return body_->edit(key, bytes); }
 void StateStore::erase(const Key& key) { body_->erase(key); }
 void StateStore::clear() { body_->clear(); }
 std::optional<StateStore::Entry> StateStore::take_due(int64_t time) { return body_->take_due(time); }

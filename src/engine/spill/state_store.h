@@ -51,6 +51,9 @@ class StateStore {
   void append(const Key& key, std::string_view bytes, int64_t due = kNeverDue);
   // Replaces the value and the due time. Both arguments may refer to the key's present entry. A value may be empty.
   void put(const Key& key, std::string_view value, int64_t due = kNeverDue);
+  // Returns the value of a key that get() has just found, for changing it in place. It is first cut to `bytes`, or
+  // extended with unspecified bytes.
+  std::span<char> edit(const Key& key, size_t bytes);
   void erase(const Key& key);
   void clear();
 

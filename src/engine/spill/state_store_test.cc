@@ -76,6 +76,11 @@ void apply_random_operation(std::mt19937_64& dice, int64_t now, StateStore& stor
     ASSERT_EQ(entry.has_value(), model->contains(key)) << key;
     if (!entry) return;
     ASSERT_EQ((Stored{std::string(entry->value), entry->due}), model->at(key));
+    if (choice < 9) return;
+    std::string& value = model->at(key).value;
+    const size_t kept = dice() % (value.size() + 1);
+    value.replace(kept, value.size(), bytes);
+    std::ranges::copy(bytes, store.edit({key}, value.size()).subspan(kept).begin());
   }
 }
 

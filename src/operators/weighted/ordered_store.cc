@@ -1,8 +1,11 @@
-// A page is one byte that tells a leaf from a branch, followed by entries in order. An entry is a row with its length,
-// and a zigzag number: the count in a leaf, and the child's page in a branch. The first row of a branch is ignored.
+// A page is one byte with its kind and its number of entries, the entries in order, and the offset of each but the
+// first in two bytes. An entry is a row with its length, and a zigzag number: the count in a leaf, and the child's page
+// in a branch. The first row of a branch is ignored. Pages occur only in memory and in temporary files.
 #include "operators/weighted/ordered_store.h"
 
 #include <algorithm>
+#include <array>
+#include <cstring>
 #include <utility>
 
 #include "base/bytes.h"
@@ -12,9 +15,13 @@
 
 namespace rs::weighted {
 namespace {
-constexpr char kLeafPage = 'L', kBranchPage = 'B';
+constexpr uint8_t kBranchBit = 0x80, kMostPageEntries = 0x7f;
+constexpr char kEmptyLeaf = 0;
 // A page is split when it has both the bytes and the entries of either pair.
 constexpr size_t kSmallPageBytes = 1024, kSmallPageEntries = 24, kLargePageBytes = 16384, kLargePageEntries = 4;
+constexpr size_t kCacheLineBytes = 64;
+
+using PageOffset = uint16_t;
 
 struct PageEntry {
   std::string_view row;
@@ -34,27 +41,74 @@ void put_page_entry(std::string_view row, int64_t number, std::string* page) {
   put_varint(page, stats::zigzag(number));
 }
 
-// Returns the offset of the first entry of a leaf that is not less than the row, or the size of the leaf.
-size_t lower_bound_in(std::string_view leaf, std::string_view row) {
-  size_t offset = 1;
-  while (offset < leaf.size()) {
-    const PageEntry entry = entry_at(leaf, offset);
-    if (entry.row >= row) break;
-    offset = entry.end;
-  }
-  return offset;
-}
-
-// Returns the offset of the middle entry, or zero if the page is small enough.
-size_t split_offset(std::string_view page) {
-  if (page.size() <= kSmallPageBytes) return 0;
-  size_t entries = 0, middle = 1;
-  for (size_t offset = 1; offset < page.size(); offset = entry_at(page, offset).end) ++entries;
-  if (entries < (page.size() > kLargePageBytes ? kLargePageEntries : kSmallPageEntries)) return 0;
-  for (size_t i = 0; i < entries / 2; ++i) middle = entry_at(page, middle).end;
-  return middle;
-}
+size_t bytes_of_offsets(size_t entries) { return entries > 0 ? (entries - 1) * sizeof(PageOffset) : 0; }
 }  // namespace
+
+// A view of the bytes of a page.
+class OrderedStore::Page {
+ public:
+  explicit Page(std::string_view bytes) : bytes_(bytes), end_(bytes.size() - bytes_of_offsets(size())) {}
+
+  std::string_view bytes() const { return bytes_; }
+  uint8_t kind() const { return static_cast<uint8_t>(bytes_[0]) & kBranchBit; }
+  bool is_branch() const { return kind() != 0; }
+  size_t size() const { return static_cast<uint8_t>(bytes_[0]) & kMostPageEntries; }
+  bool is_full() const {
+    if (size() == kMostPageEntries) return true;
+    return end_ > kSmallPageBytes && size() >= (end_ > kLargePageBytes ? kLargePageEntries : kSmallPageEntries);
+  }
+
+  size_t offset(size_t index) const {
+    if (index == size()) return end_;
+    if (index == 0) return 1;
+    if (end_ > UINT16_MAX) return entry_at(bytes_, offset(index - 1)).end;  // The stored offsets have wrapped around.
+    PageOffset stored = 0;
+    std::memcpy(&stored, bytes_.data() + end_ + bytes_of_offsets(index), sizeof stored);
+    return stored;
+  }
+  PageEntry operator[](size_t index) const { return entry_at(bytes_, offset(index)); }
+  std::string_view entries(size_t first, size_t last) const {
+    const size_t begin = offset(first);
+    return bytes_.substr(begin, offset(last) - begin);
+  }
+
+  // Returns the index of the first entry that exceeds the row, or with `may_equal` of the first that is not less.
+  size_t search(std::string_view row, bool may_equal) const {
+    size_t low = is_branch() ? 1 : 0;
+    for (size_t high = size(); low < high;) {
+      const size_t middle = (low + high) / 2;
+      const int order = (*this)[middle].row.compare(row);
+      if (may_equal ? order >= 0 : order > 0)
+        high = middle;
+      else
+        low = middle + 1;
+    }
+    return low;
+  }
+
+  // Makes a page of these entries.
+  static std::string_view make(uint8_t kind, std::string_view entries, std::string* page) {
+    page->assign(1, kEmptyLeaf).append(entries);
+    size_t count = 0;
+    for (size_t offset = 0; offset < entries.size(); offset = entry_at(entries, offset).end)
+      if (count++ > 0) put_fixed(page, static_cast<PageOffset>(offset + 1));
+    page->front() = static_cast<char>(kind | count);
+    return *page;
+  }
+
+ private:
+  std::string_view bytes_;
+  size_t end_;  // Of the entries.
+};
+
+// A change of a page: it removes the entry at an index, inserts one there, or both.
+struct OrderedStore::Splice {
+  size_t index = 0;
+  bool removes = false;
+  std::string_view inserted = {};
+
+  size_t entries_after(const Page& page) const { return page.size() - (removes ? 1 : 0) + (inserted.empty() ? 0 : 1); }
+};
 
 StateStore::Key OrderedStore::page_key(const Group& group, int64_t page) {
   key_.clear();
@@ -65,7 +119,7 @@ StateStore::Key OrderedStore::page_key(const Group& group, int64_t page) {
 // A missing page reads as an empty leaf. Unless it is a root, the disk has failed, which make_room() reports.
 std::string_view OrderedStore::read(const Group& group, int64_t page) {
   const std::optional<StateStore::Entry> found = page == kRoot ? roots_.get(group) : pages_.get(page_key(group, page));
-  return found ? found->value : std::string_view(&kLeafPage, 1);
+  return found ? found->value : std::string_view(&kEmptyLeaf, 1);
 }
 
 void OrderedStore::write(const Group& group, int64_t page, std::string_view bytes) {
@@ -80,21 +134,17 @@ void OrderedStore::erase(const Group& group, int64_t page) {
 OrderedStore::Leaf OrderedStore::find_leaf(const Group& group, std::string_view row, bool is_before_row) {
   path_.clear();
   Leaf leaf{.bytes = read(group, kRoot)};
-  while (leaf.bytes[0] == kBranchPage) {
-    PageEntry chosen = entry_at(leaf.bytes, 1);
-    size_t begin = 1;
-    while (chosen.end < leaf.bytes.size()) {
-      const PageEntry next = entry_at(leaf.bytes, chosen.end);
-      if (is_before_row ? next.row >= row : next.row > row) {
-        leaf.upper = next.row;
-        break;
-      }
-      leaf.lower = next.row;
-      begin = std::exchange(chosen, next).end;
-    }
-    path_.push_back({leaf.page, begin, chosen.end});
+  for (Page branch(leaf.bytes); branch.is_branch(); branch = Page(leaf.bytes)) {
+    const size_t index = branch.search(row, is_before_row) - 1;
+    const PageEntry chosen = branch[index];
+    if (index > 0) leaf.lower = chosen.row;
+    if (index + 1 < branch.size()) leaf.upper = entry_at(leaf.bytes, chosen.end).row;
+    path_.push_back({leaf.page, index});
     leaf.page = chosen.number;
     leaf.bytes = read(group, leaf.page);
+    // Otherwise each step of the search would wait for its own line of the cache.
+    for (size_t at = 0; at < std::min(leaf.bytes.size(), 2 * kSmallPageBytes); at += kCacheLineBytes)
+      __builtin_prefetch(leaf.bytes.data() + at);
   }
   return leaf;
 }
@@ -102,73 +152,100 @@ OrderedStore::Leaf OrderedStore::find_leaf(const Group& group, std::string_view 
 int64_t OrderedStore::add(const Group& group, std::string_view row, int64_t weight) {
   RS_CHECK(weight != 0, "a change has a weight");
   const Leaf leaf = find_leaf(group, row, false);
-  const size_t offset = lower_bound_in(leaf.bytes, row);
-  PageEntry old{.row = row, .end = offset};
-  if (offset < leaf.bytes.size())
-    if (const PageEntry next = entry_at(leaf.bytes, offset); next.row == row) old = next;
-  const auto count = static_cast<int64_t>(static_cast<uint64_t>(old.number) + static_cast<uint64_t>(weight));
-  edited_.assign(leaf.bytes.substr(0, offset));
-  if (count != 0) put_page_entry(row, count, &edited_);
-  edited_.append(leaf.bytes.substr(old.end));
-  store_edited(group, leaf.page);
+  const Page page(leaf.bytes);
+  const size_t index = page.search(row, true);
+  const PageEntry next = index < page.size() ? page[index] : PageEntry();
+  const int64_t old_count = next.row == row ? next.number : 0;
+  const auto count = static_cast<int64_t>(static_cast<uint64_t>(old_count) + static_cast<uint64_t>(weight));
+  entry_.clear();
+  if (count != 0) put_page_entry(row, count, &entry_);
+  if (page.size() == 0)
+    write(group, leaf.page, Page::make(0, entry_, &left_));
+  else
+    change(group, leaf.page, page, {index, old_count != 0, entry_});
   return count;
 }
 
-// Stores edited_ as this page, to which path_ leads, and then repairs its ancestors.
-void OrderedStore::store_edited(const Group& group, int64_t page) {
+// Changes the page to which path_ leads, and then repairs its ancestors.
+void OrderedStore::change(const Group& group, int64_t page, Page old, Splice splice) {
   while (true) {
-    if (edited_.size() == 1) {
+    const bool vanishes = splice.entries_after(old) == 0;
+    if (vanishes) {
       erase(group, page);
-      if (page == kRoot) return;
-      RS_CHECK(!path_.empty(), "only the root has no parent");
-      const Turn parent = path_.back();
-      path_.pop_back();
-      page = parent.page;
-      edited_.assign(read(group, page)).erase(parent.begin, parent.end - parent.begin);
-    } else if (page == kRoot && edited_[0] == kBranchPage && entry_at(edited_, 1).end == edited_.size()) {
-      const int64_t only_child = entry_at(edited_, 1).number;
-      edited_.assign(read(group, only_child));
-      erase(group, only_child);
-    } else if (const size_t middle = split_offset(edited_); middle != 0) {
-      page = split_edited(group, page, middle);
     } else {
-      return write(group, page, edited_);
+      const Page edited = edit(group, page, old, splice);
+      if (!edited.is_full()) return page == kRoot ? lift_only_child(group, edited) : void();
+      split(group, page, edited);
     }
+    if (page == kRoot) return;
+    RS_CHECK(!path_.empty(), "only the root has no parent");
+    const Turn parent = path_.back();
+    path_.pop_back();
+    page = parent.page;
+    old = Page(read(group, page));
+    splice = vanishes ? Splice{parent.index, true} : Splice{parent.index + 1, false, entry_};
   }
 }
 
-// Stores both halves of edited_, replaces it with their parent, and returns the number of that.
-int64_t OrderedStore::split_edited(const Group& group, int64_t page, size_t middle) {
-  RS_CHECK(middle > 1 && middle < edited_.size(), "both halves have entries");
-  std::string_view separator = entry_at(edited_, middle).row;
-  if (edited_[0] == kLeafPage) {  // The shortest prefix that exceeds the previous row suffices.
-    PageEntry previous = entry_at(edited_, 1);
-    while (previous.end < middle) previous = entry_at(edited_, previous.end);
-    separator = separator.substr(0, std::ranges::mismatch(separator, previous.row).in1 - separator.begin() + 1);
-  }
+// Applies the splice where the page lies, which makes `old` invalid.
+OrderedStore::Page OrderedStore::edit(const Group& group, int64_t page, const Page& old, const Splice& splice) {
+  const size_t old_entries = old.size(), entries = splice.entries_after(old);
+  RS_CHECK(old_entries > 0 && entries > 0 && entries <= kMostPageEntries, "the page is neither empty nor full");
+  const size_t old_next = splice.index + (splice.removes ? 1 : 0), next = old_next + entries - old_entries;
+  const size_t begin = old.offset(splice.index), old_rest = old.offset(old_next), old_end = old.offset(old_entries);
+  const size_t rest = begin + splice.inserted.size(), end = rest + (old_end - old_rest);
+  const size_t old_bytes = old.bytes().size(), bytes = end + bytes_of_offsets(entries);
+  const auto first_byte = static_cast<char>(old.kind() | entries);
+
+  std::array<PageOffset, kMostPageEntries + 1> offsets;
+  offsets[0] = 1;
+  std::memcpy(&offsets[1], old.bytes().data() + old_end, bytes_of_offsets(old_entries));
+  std::memmove(&offsets[next], &offsets[old_next], (entries - next) * sizeof(PageOffset));
+  for (size_t i = next; i < entries; ++i) offsets[i] = static_cast<PageOffset>(offsets[i] + rest - old_rest);
+  offsets[splice.index] = static_cast<PageOffset>(begin);
+
+  StateStore& store = page == kRoot ? roots_ : pages_;
+  const StateStore::Key key = page == kRoot ? group : page_key(group, page);
+  char* data = store.edit(key, std::max(old_bytes, bytes)).data();
+  data[0] = first_byte;
+  if (rest != old_rest) std::memmove(data + rest, data + old_rest, end - rest);
+  std::ranges::copy(splice.inserted, data + begin);
+  std::memcpy(data + end, &offsets[1], bytes_of_offsets(entries));
+  if (bytes < old_bytes) data = store.edit(key, bytes).data();
+  return Page({data, bytes});
+}
+
+// Stores both halves of the page, and leaves the parent's entry for the right one in entry_. A root becomes the parent.
+void OrderedStore::split(const Group& group, int64_t page, const Page& full) {
+  const size_t middle = full.size() / 2;
+  RS_CHECK(middle > 0, "both halves have entries");
+  std::string_view separator = full[middle].row;
+  if (!full.is_branch())  // The shortest prefix that exceeds the previous row suffices.
+    separator = separator.substr(0, std::ranges::mismatch(separator, full[middle - 1].row).in1 - separator.begin() + 1);
   const int64_t right = ++last_page_, left = page == kRoot ? ++last_page_ : page;
-  separator_.clear();
-  put_page_entry(separator, right, &separator_);
-  write(group, right, sibling_.assign(1, edited_[0]).append(edited_, middle));
-  write(group, left, std::string_view(edited_).substr(0, middle));
-  if (page == kRoot) {
-    put_page_entry("", left, &edited_.assign(1, kBranchPage));
-    edited_.append(separator_);
-    return kRoot;
+  entry_.clear();
+  if (page == kRoot) put_page_entry("", left, &entry_);
+  put_page_entry(separator, right, &entry_);
+  write(group, right, Page::make(full.kind(), full.entries(middle, full.size()), &right_));
+  write(group, left, Page::make(full.kind(), full.entries(0, middle), &left_));
+  if (page == kRoot) write(group, kRoot, Page::make(kBranchBit, entry_, &left_));
+}
+
+void OrderedStore::lift_only_child(const Group& group, Page root) {
+  while (root.is_branch() && root.size() == 1) {
+    const int64_t child = root[0].number;
+    root = Page(left_.assign(read(group, child)));
+    erase(group, child);
+    root.size() == 0 ? erase(group, kRoot) : write(group, kRoot, root.bytes());
   }
-  RS_CHECK(!path_.empty(), "only the root has no parent");
-  const Turn parent = path_.back();
-  path_.pop_back();
-  edited_.assign(read(group, parent.page)).insert(parent.end, separator_);
-  return parent.page;
 }
 
 int64_t OrderedStore::step_back(const Group& group, std::string* row) {
   for (std::string limit = *row;;) {
     const Leaf leaf = find_leaf(group, limit, true);
-    if (const size_t end = lower_bound_in(leaf.bytes, limit); end > 1) {
-      PageEntry entry = entry_at(leaf.bytes, 1);
-      while (entry.end < end) entry = entry_at(leaf.bytes, entry.end);
+    const Page page(leaf.bytes);
+    if (const size_t end = page.search(limit, true); end > 0) {
+      const PageEntry entry = page[end - 1];
       row->assign(entry.row);
       return entry.number;
     }
@@ -186,10 +263,12 @@ void OrderedStore::clear(const Group& only_group) {
 
 StatusOr<bool> OrderedStore::scan_step(const Visit& visit) {
   const size_t prefix = has_scanned_roots_ ? sizeof last_page_ : 0;
-  const auto visit_page = [&](const StateStore::Entry& page) {
-    for (size_t offset = 1; page.value[0] == kLeafPage && offset < page.value.size();) {
-      const PageEntry entry = entry_at(page.value, offset);
-      visit(page.key.bytes.substr(prefix), entry.row, entry.number);
+  const auto visit_page = [&](const StateStore::Entry& stored) {
+    const Page page(stored.value);
+    const std::string_view entries = page.is_branch() ? "" : page.entries(0, page.size());
+    for (size_t offset = 0; offset < entries.size();) {
+      const PageEntry entry = entry_at(entries, offset);
+      visit(stored.key.bytes.substr(prefix), entry.row, entry.number);
       offset = entry.end;
     }
   };
@@ -210,7 +289,8 @@ void OrderedStore::Cursor::seek(const Group& group, std::string_view from) {
 
 void OrderedStore::Cursor::load(std::string_view from) {
   const Leaf leaf = store_.find_leaf(group_, from, false);
-  leaf_.assign(leaf.bytes.substr(lower_bound_in(leaf.bytes, from)));
+  const Page page(leaf.bytes);
+  leaf_.assign(page.entries(page.search(from, true), page.size()));
   has_upper_ = leaf.upper.has_value();
   if (has_upper_) upper_.assign(*leaf.upper);
   next_ = 0;

@@ -1,7 +1,7 @@
 // Counts byte strings, called rows, in groups, and keeps the rows of each group in order. It may be larger than memory.
 //
 // Each group is a B+tree whose pages are values of a StateStore, so a small group is one value, and changing a row
-// rewrites a number of pages that is logarithmic in the size of its group. Pages are never merged; an empty one is
+// searches a number of pages that is logarithmic in the size of its group. Pages are never merged; an empty one is
 // removed. The rules of StateStore about make_room() and errors apply.
 #pragma once
 #include <cstdint>
@@ -42,10 +42,12 @@ class OrderedStore {
 
  private:
   static constexpr int64_t kRoot = 0;
-  // A page on the way from the root to a leaf, and the bytes of the entry that leads on.
+  class Page;
+  struct Splice;
+  // A page on the way from the root to a leaf, and the entry that leads on.
   struct Turn {
     int64_t page = kRoot;
-    size_t begin = 0, end = 0;
+    size_t index = 0;
   };
   // The leaf has the rows from `lower` up to `upper`. All three refer to pages.
   struct Leaf {
@@ -59,14 +61,16 @@ class OrderedStore {
   void write(const Group& group, int64_t page, std::string_view bytes);
   void erase(const Group& group, int64_t page);
   StateStore::Key page_key(const Group& group, int64_t page);
-  void store_edited(const Group& group, int64_t page);
-  int64_t split_edited(const Group& group, int64_t page, size_t middle);
+  void change(const Group& group, int64_t page, Page old, Splice splice);
+  Page edit(const Group& group, int64_t page, const Page& old, const Splice& splice);
+  void split(const Group& group, int64_t page, const Page& full);
+  void lift_only_child(const Group& group, Page root);
 
   StateStore roots_, pages_;
   int64_t last_page_ = kRoot;
   bool has_scanned_roots_ = false;
   std::vector<Turn> path_;
-  std::string edited_, sibling_, separator_, key_;
+  std::string entry_, left_, right_, key_;
 };
 
 // Reads the rows of a group in order. It has a copy of its leaf, so the store may spill or change meanwhile. It then

@@ -37,16 +37,19 @@ void expect_neighbours(OrderedStore& store, const CountedRows& model, const std:
   EXPECT_TRUE(!has_earlier || row == std::prev(first)->first.second);
 }
 
-// Long rows make deep trees. The second half only deletes, so that every page is removed again.
+// Short rows fill the count of a page, long ones make deep trees, and the longest exceed the offsets of a page. The
+// second half only deletes, so that every page is removed again.
 TEST(OrderedStore, AgreesWithAMapInMemoryAndOnDisk) {
-  for (const uint64_t budget : {UINT64_MAX, uint64_t{60'000}}) {
+  constexpr std::pair<uint64_t, size_t> kBudgetsAndPaddings[] = {{UINT64_MAX, 150}, {UINT64_MAX, 0}, {60'000, 150}};
+  for (const auto& [budget, padding] : kBudgetsAndPaddings) {
     TestScratch space(budget);
     OrderedStore store(&space.scratch);
     CountedRows model;
     std::mt19937_64 dice(budget);
     for (int round = 0; round < 6000 || !model.empty(); ++round) {
       std::pair key(std::string(dice() % 8 == 0 ? dice() % 4 : 0, 'g'), std::to_string(dice() % 3000));
-      key.second.append(dice() % 300 == 0 ? 5000 : dice() % 2 * 150, 'x');
+      key.second.append(dice() % 300 == 0 ? dice() % 4 * 200 * padding + 30 * padding : dice() % 2 * padding, 'x');
+      if (dice() % 500 == 0) key.second.clear();
       ASSERT_NO_FATAL_FAILURE(expect_neighbours(store, model, key.first, key.second));
       int64_t weight = dice() % 4 == 0 ? -1 : 2;
       if (round >= 6000 || (dice() % 4 == 0 && !model.empty())) {
