@@ -150,6 +150,7 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   builder.rules = &rules_of({.number = options.revision});
   builder.has_join_types = builder.rules->joins_ranges && !options.is_for_spark && !options.emits_changes;
   builder.accumulates_values = builder.rules->accumulates_values && !options.is_for_spark && !options.emits_changes;
+  builder.accumulates_live_values = builder.rules->accumulates_live_values && !options.is_for_spark;
   builder.will_emit_changes = options.emits_changes;
   if (options.start.micros != 0 && builder.rules->has_column_types) {
     builder.random_seed = options.start.seed;

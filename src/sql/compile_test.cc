@@ -75,6 +75,18 @@ TEST(CompileSql, KeepsTheEventTimesOfAnEarlierRevision) {
   EXPECT_NE(earlier->line().find("| window "), std::string::npos) << earlier->line();
 }
 
+TEST(CompileSql, NumbersTheValuesOfALiveQuantileOnlyInEarlierRevisions) {
+  for (const uint32_t revision : {kRevision040, kRevision050, kCurrentRevision}) {
+    const StatusOr<CompiledQuery> query = compile_script(
+        "CREATE TABLE t (k bigint, v bigint) FROM 'json:tail:t';"
+        "COPY (SELECT k, median(v), sum(DISTINCT v) FROM t GROUP BY k) TO 'json:- changes=weights'",
+        [](JobSpec*) { return SourceSize(); }, {.revision = revision});
+    ASSERT_TRUE(query.ok()) << query.status();
+    for (const char* stage : {"row_number()", "| join "})
+      EXPECT_EQ(query->line().find(stage) == std::string::npos, revision == kCurrentRevision) << query->line();
+  }
+}
+
 TEST(CompileSql, BoundsAJoinByEachTimeThatThePlannerFollows) {
   const auto bounded_joins = [](uint32_t revision) {
     const std::string line =

@@ -17,16 +17,19 @@ class GroupRows {
   virtual ~GroupRows() = default;
   virtual int64_t add(std::string_view row, int64_t weight) = 0;  // Returns the new count.
   virtual OrderedStore::Cursor& seek(std::string_view from) = 0;
-  virtual int64_t step_back(std::string* row) = 0;  // See OrderedStore.
+  virtual int64_t step_back(std::string* row) = 0;     // See OrderedStore.
+  virtual bool only_appends() const { return false; }  // True if no weight of the input is negative.
 };
 
 class GroupAggregate {
  public:
   virtual ~GroupAggregate() = default;
+  // It may leave its rows to that aggregate of the same stage, which gets each change first.
+  virtual void share_with(const GroupAggregate& /*earlier*/) {}
   // What it keeps beside its rows. A reader that is at its end stands for an empty group.
   virtual void read(ByteReader& in) = 0;
   virtual void write(std::string* out) const = 0;
-  // `order` is the second argument of arg_min and arg_max. Returns false if the value is known not to be there.
+  // `order` is the value of Aggregation::order. Returns false if the value is known not to be there.
   virtual bool add(const rows::Value& value, const rows::Value& order, int64_t weight, rows::Arena* arena) = 0;
   virtual std::optional<rows::Value> result(rows::Arena* arena) = 0;  // See stats::Aggregate.
 };
@@ -56,4 +59,9 @@ std::unique_ptr<GroupAggregate> make_group_extreme(const Aggregation& aggregatio
 std::unique_ptr<GroupAggregate> make_group_list(const Aggregation& aggregation, size_t number, GroupRows* rows);
 std::unique_ptr<GroupAggregate> make_group_distinct(const Aggregation& aggregation, size_t number, GroupRows* rows);
 std::unique_ptr<GroupAggregate> make_group_quantile(const Aggregation& aggregation, size_t number, GroupRows* rows);
+std::unique_ptr<GroupAggregate> make_group_exact_quantile(const Aggregation& aggregation, size_t number,
+                                                          GroupRows* rows);
+// Gives `inner` one value for each text of Aggregation::order. `number` differs from that of `inner`.
+std::unique_ptr<GroupAggregate> with_distinct_values(std::unique_ptr<GroupAggregate> inner, size_t number,
+                                                     GroupRows* rows);
 }  // namespace rs::weighted

@@ -70,10 +70,14 @@ VerbPtr finish_keyed_rows(Spec spec, RowBuilder* rows) {
 
 StatusOr<PlannedVerb> plan_stats(StatsSpec stats, std::vector<RowColumn> columns, const StageContext& stage,
                                  RowBuilder* rows) {
-  RS_CHECK(rows->weight().has_value(), "appended rows keep the aggregates that combine before the shuffle");
   const auto needs_order = [](const Aggregation& each) {
     return each.follows_order() && aggregate_of(each.kind).method.for_weights == nullptr;
   };
+  if (!rows->weight() && stats.follows_order())
+    return make_error(ErrorId::kVerbUse,
+                      "on live input, first, last, list and string_agg cannot be in one stage with an exact quantile "
+                      "or with distinct",
+                      {{"next", "compute them in another stage, or use quantile(x, 0.5) or count_distinct(x)"}});
   if (std::ranges::any_of(stats.aggregations, needs_order))
     return refuse_changes("first or last", "such rows have no order", "use arg_min(x, time) or arg_max(x, time)");
   RS_ASSIGN_OR_RETURN(bounds, window_columns(rows));
@@ -86,7 +90,7 @@ StatusOr<PlannedVerb> plan_stats(StatsSpec stats, std::vector<RowColumn> columns
   for (size_t i = stats.keys.size(); i-- > 0;)
     if (rows->is_window_bound(stats.keys[i])) window_keys.push_back(i);
   const bool marks_empty_groups = stage.marks_empty_groups && bounds.empty() && !stats.aggregations.empty();
-  WeightedStats spec{std::move(stats), rows->weight(), marks_empty_groups};
+  WeightedStats spec{std::move(stats), rows->weight() ? rows->weight() : take_weight(rows), marks_empty_groups};
   spec.stats.program = rows->take_program(used_slots(spec));
   rows->read_results(std::move(columns), spec.stats.keys.size());
   for (const size_t key : window_keys) rows->set_window_bound(rows->columns()[key].slot);

@@ -1,4 +1,4 @@
-// `stats` and the simple aggregates on weighted rows.
+// `stats` and the simple aggregates on weighted rows. It also takes appended rows if it must keep their values.
 //
 // A row of the input is one byte for the type of each key, followed by its typed arguments. The value of a group is its
 // last result, the number of its rows for each combination of those types, and what its aggregates keep.
@@ -49,6 +49,7 @@ class StatsOperator final : public WeightedOperator, private GroupRows {
       : WeightedOperator(EpochInput::Order::kAny, context),
         spec_(spec.stats),
         marks_empty_groups_(spec.marks_empty_groups),
+        only_appends_(!spec.weight),
         has_row_without_input_(spec_.keys.empty() && !stats::required_slot(spec_)),
         cursor_(&state_.rows()) {
     const std::vector<rows::Slot> slots = argument_slots(spec_);
@@ -57,7 +58,12 @@ class StatsOperator final : public WeightedOperator, private GroupRows {
     for (const Aggregation& each : spec_.aggregations) {
       const auto make = aggregate_of(each.kind).method.for_weights;
       RS_CHECK(make != nullptr, "changing rows have no order");
-      aggregates_.push_back({make(each, aggregates_.size(), this), value_in(each.argument), value_in(each.order)});
+      const size_t number = aggregates_.size();
+      std::unique_ptr<GroupAggregate> aggregate = make(each, number, this);
+      if (each.is_distinct)
+        aggregate = with_distinct_values(std::move(aggregate), spec_.aggregations.size() + number, this);
+      for (const BoundAggregate& earlier : aggregates_) aggregate->share_with(*earlier.aggregate);
+      aggregates_.push_back({std::move(aggregate), value_in(each.argument), value_in(each.order)});
     }
   }
 
@@ -77,6 +83,7 @@ class StatsOperator final : public WeightedOperator, private GroupRows {
     return cursor_;
   }
   int64_t step_back(std::string* row) override { return state_.rows().step_back(group_, row); }
+  bool only_appends() const override { return only_appends_; }
 
   Steps apply_epoch() override {
     const Group total("");
@@ -175,7 +182,7 @@ class StatsOperator final : public WeightedOperator, private GroupRows {
   }
 
   const StatsSpec& spec_;
-  const bool marks_empty_groups_, has_row_without_input_;
+  const bool marks_empty_groups_, only_appends_, has_row_without_input_;
   std::vector<rows::Value> values_;  // The arguments of the present change.
   std::vector<BoundAggregate> aggregates_;
   Cursor cursor_;

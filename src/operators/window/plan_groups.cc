@@ -132,17 +132,25 @@ void read_inherited_results(TimedSpec* spec, std::vector<RowColumn> columns, Row
 }
 }  // namespace
 
+bool can_keep_values(const StageContext& stage, const RowBuilder& rows) {
+  return rows.rules->accumulates_live_values &&
+         (rows.weight() || (stage.emits_changes && !rows.window() && !rows.expiry_micros()));
+}
+
 StatusOr<PlannedVerb> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, const StageContext& stage,
                                    RowBuilder* rows) {
   const size_t keys = spec.keys.size();
   RS_CHECK(columns.size() == keys + spec.aggregations.size(), "each key and aggregate has a column");
   if (spec.aggregations.empty()) RS_RETURN_IF_ERROR(check_window_without_aggregate("distinct", *rows));
+  const bool keeps_values =
+      spec.has_exact_quantile() || std::ranges::any_of(spec.aggregations, &Aggregation::is_distinct);
+  if (keeps_values && can_keep_values(stage, *rows))
+    return weighted::plan_stats(std::move(spec), std::move(columns), stage, rows);
   if (spec.has_exact_quantile() &&
       (rows->weight() || stage.emits_changes || rows->window() || rows->inherited_window()))
-    return make_error(
-        ErrorId::kVerbUse,
-        "value_below, value_above and value_reaching take neither windows, live input nor rows that change",
-        {{"next", "use quantile(x, 0.5) or quantile_cont(x, 0.5)"}});
+    return make_error(ErrorId::kVerbUse,
+                      "value_below, value_above and value_reaching take neither windows nor keys that expire",
+                      {{"next", "use quantile(x, 0.5) or quantile_cont(x, 0.5)"}});
   if (rows->weight()) return weighted::plan_stats(std::move(spec), std::move(columns), stage, rows);
   const bool needs_weights = stage.needs_weights && !spec.aggregations.empty();
   const bool updates = stage.emits_changes && rows->window() && updates_windows(*rows->window(), stage, *rows);

@@ -8,6 +8,9 @@
 #include "operators/planning/row_builder.h"
 
 namespace rs {
+// True if the aggregate of weighted rows can run the stage. On live input, only that has exact quantiles, and
+// `distinct` in other aggregates than count.
+bool can_keep_values(const StageContext& stage, const RowBuilder& rows);
 // `columns` are the keys and then the aggregates. Windows put window_start and window_end before them.
 StatusOr<PlannedVerb> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, const StageContext& stage,
                                    RowBuilder* rows);

@@ -1,5 +1,5 @@
-// Aggregates that `stats` has no accumulator for: those with ORDER BY, most with DISTINCT, and exact quantiles of rows
-// that change. Each kind is computed by an aggregate of its own, and the results are joined by their keys.
+// Aggregates that `stats` has no accumulator for: those with ORDER BY, mode and the like, and some exact quantiles and
+// aggregates with DISTINCT. Each kind is computed by an aggregate of its own, and the results are joined by their keys.
 #include <algorithm>
 #include <utility>
 
@@ -115,10 +115,34 @@ void number_entries(GroupedCalls* group, uint32_t at, PlanBuilder* builder) {
   group->input = builder->filter(builder->make(std::move(over)), {test_expr("<=", {number, integer_expr(most)})});
 }
 
-RelationPtr aggregate_group(GroupedCalls group, uint32_t at, PlanBuilder* builder) {
+// The verb's fraction is a decimal of nine digits, and another one could give another rank.
+bool has_short_fraction(const Call& quantile) {
+  constexpr int kMostFractionDigits = 9;
+  const DataType& fraction = quantile.arguments.at(1).type;
+  return !fraction.is_floating() && fraction.scale <= kMostFractionDigits;
+}
+
+// Leaves DISTINCT and the quantiles to the verb, which compares their values as it does those of min and max.
+RelationPtr accumulated(GroupedCalls group, uint32_t at, PlanBuilder* builder) {
+  const Keys keys = builder->keys();
+  std::vector<Output> results;
+  for (Call& call : group.calls) {
+    if (call.is_distinct) call.arguments[0] = keys.group_key(call.arguments[0]);
+    if (!is_quantile(call) || !has_collation(call.arguments[0].type)) continue;
+    call.arguments[0] = keys.collated(call.arguments[0]);
+    const Expr picked = builder->new_column(call.function, builder->facts(call.id).type);
+    results.push_back({std::exchange(call.id, picked.column), keys.uncollated(picked)});
+  }
+  return builder->extend(builder->aggregate(group.input, std::move(group.keys), std::move(group.calls), at),
+                         std::move(results));
+}
+
+RelationPtr aggregate_group(GroupedCalls group, bool accumulates, uint32_t at, PlanBuilder* builder) {
   if (group.calls.empty()) return builder->aggregate(group.input, std::move(group.keys), {}, at);
   if (group.calls[0].is_distinct) remove_duplicates(&group, at, builder);
   const Preparation preparation = preparation_of(group.calls[0]);
+  if (preparation == Preparation::kNumberValues && accumulates && std::ranges::all_of(group.calls, has_short_fraction))
+    return accumulated(std::move(group), at, builder);
   if (preparation == Preparation::kNumberValues) number_values(&group, at, builder);
   if (preparation == Preparation::kCountValues) count_values(&group, at, builder);
   if (preparation == Preparation::kNumberEntries) number_entries(&group, at, builder);
@@ -145,11 +169,43 @@ std::vector<Call> in_one_piece(std::vector<Call> calls, std::optional<TimeWindow
 }
 
 bool has_accumulator(const Call& call) {
-  constexpr int kMostFractionDigits = 9;
-  if (!call.order.empty() || (call.is_distinct && call.function != "count")) return false;
-  if (!is_quantile(call)) return !is_prepared(call);
-  const DataType& fraction = call.arguments.at(1).type;
-  return !has_collation(call.arguments[0].type) && !fraction.is_floating() && fraction.scale <= kMostFractionDigits;
+  return call.order.empty() && (is_quantile(call) ? has_short_fraction(call) : !is_prepared(call));
+}
+
+bool needs_distinct_values(const Call& call) { return call.is_distinct && call.function != "count"; }
+
+bool has_finite_accumulator(const Call& call) {
+  return has_accumulator(call) && !needs_distinct_values(call) &&
+         !(is_quantile(call) && has_collation(call.arguments[0].type));
+}
+
+bool has_live_changes(const Relation& input) { return input.is_live && input.has_changes; }
+
+// True if the input may be live, and the verb can keep its values. It cannot in the windows of appended rows.
+bool accumulates_live_values(const Relation& input, const std::vector<Output>& keys, const PlanBuilder& builder) {
+  if (!builder.accumulates_live_values) return false;
+  if (!input.has_windows || has_live_changes(input))
+    return input.is_live || input.has_changes || builder.will_emit_changes;
+  return input.is_live && std::ranges::none_of(keys, [](const Output& key) {
+           return key.value.is_column() && (key.value.type.is_timestamp() || key.value.has_type(TypeKind::kAny));
+         });
+}
+
+// True if one aggregate can compute all calls on such input. To keep values, it takes appended rows as weighted ones,
+// which have no order, no sketches and no time to live.
+bool fit_one_live_aggregate(const std::vector<Call>& calls, const Relation& input, bool expires) {
+  const auto is_supported = [&input](const Call& call) {
+    return has_accumulator(call) &&
+           (!needs_distinct_values(call) || (input.is_live && !call.function.starts_with("arg_")));
+  };
+  const auto keeps_values = [](const Call& call) { return is_quantile(call) || needs_distinct_values(call); };
+  const auto differs_with_weights = [](const Call& call) {
+    return call.picks_by_order() || call.function == "list" || call.function == "string_agg" ||
+           call.function.starts_with("approx_");
+  };
+  if (!std::ranges::all_of(calls, is_supported)) return false;
+  return has_live_changes(input) ||
+         (!expires && (std::ranges::none_of(calls, keeps_values) || std::ranges::none_of(calls, differs_with_weights)));
 }
 }  // namespace
 
@@ -171,6 +227,9 @@ RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, c
   std::optional<TimeWindow::Kind> windows;
   for (const Output& key : keys)
     if (key.value.is_column() && !windows) windows = builder->facts(key.value.column).bounds;
+  const bool accumulates = accumulates_live_values(*input, keys, *builder);
+  if (accumulates && fit_one_live_aggregate(calls, *input, builder->settings_at(at).ttl_micros.has_value()))
+    return accumulated({input, keys, in_one_piece(calls, windows, at, builder)}, at, builder);
   const auto needs_sorting = [](const Call& call) {
     return is_quantile(call) || call.function == kFirstEntriesCall || !call.order.empty();
   };
@@ -178,7 +237,7 @@ RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, c
     builder->fail(at, "in live windows, exact quantiles and max(x, n) are not supported",
                   "use approx_quantile(x, 0.5), or list(x ORDER BY x DESC)[1:n]");
   if (builder->accumulates_values && !input->is_live && !input->has_changes && !input->has_windows &&
-      std::ranges::all_of(calls, has_accumulator))
+      std::ranges::all_of(calls, has_finite_accumulator))
     return builder->aggregate(input, keys, in_one_piece(calls, windows, at, builder), at);
   std::vector<GroupedCalls> groups = {{input, keys, {}}};
   // On live input, each piece would keep and join all results again for every change.
@@ -193,11 +252,11 @@ RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, c
     }
     group->calls.push_back(call);
   }
-  RelationPtr result = aggregate_group(groups[0], at, builder);
+  RelationPtr result = aggregate_group(groups[0], accumulates, at, builder);
   for (size_t i = 1; i < groups.size() && !builder->failed(); ++i) {
     Substitution same_keys;
     for (size_t k = 0; k < keys.size(); ++k) same_keys[keys[k].id] = builder->column(groups[i].keys[k].id);
-    result = builder->join(JoinKind::kInner, result, aggregate_group(groups[i], at, builder),
+    result = builder->join(JoinKind::kInner, result, aggregate_group(groups[i], accumulates, at, builder),
                            builder->match_domain(same_keys), at);
   }
   RS_CHECK(result != nullptr, "there is at least one aggregate");

@@ -53,7 +53,8 @@ class PlanBuilder {
 
   // The setting enable_optimizer. Without it, the passes make only the rewrites that the verbs require.
   bool optimizes = true;
-  bool accumulates_values = false;  // For finite input, `stats` may compute distinct counts and exact quantiles.
+  bool accumulates_values = false;       // For finite input, `stats` may compute distinct counts and exact quantiles.
+  bool accumulates_live_values = false;  // It may do so for other input, and for all aggregates with DISTINCT.
 
   bool has_join_types = false;  // For finite input, `join` may be a semi or anti join, and may have a condition.
   // They are set after binding. With the first, all sources count as live, and with the second, those with changes=.

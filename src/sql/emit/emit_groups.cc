@@ -89,6 +89,10 @@ std::vector<Expr> results_of(const std::vector<PreparedCall>& calls, const PlanB
   return results;
 }
 
+bool has_exact_quantile(const Relation& aggregate) {
+  return std::ranges::any_of(aggregate.calls, [](const Call& call) { return call.function.starts_with("value_"); });
+}
+
 const Relation* window_before(const Relation& relation) {
   return relation.input()->kind == Relation::Kind::kTimeWindow ? relation.input().get() : nullptr;
 }
@@ -179,7 +183,8 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   rows.select(&columns, relation.at);
   const auto is_bound = [&flow](const Output& key) { return flow.is_bound(key.value); };
   const bool ends = !flow.changes && (windows != nullptr || std::ranges::any_of(relation.outputs, is_bound));
-  const bool expires = time_to_live(relation) && !ends && !flow.changes && !keys.empty();
+  const bool expires =
+      time_to_live(relation) && !ends && !flow.changes && !keys.empty() && !has_exact_quantile(relation);
   // A key that came again after its expiry would be joined or shown twice, so its first row must be deleted.
   const bool is_first_of_key = relation.calls.empty() && !relation.outputs.empty() && !relation.has_windows &&
                                !(expires && joined_.contains(&relation));
@@ -187,6 +192,8 @@ Pipeline Emitter::aggregate(const Relation& relation) {
     states_[&relation] = relation.is_live ? kOpenWindows : "one row for each group";
   else if (expires)
     add_expiry(relation, &rows);
+  else if (has_exact_quantile(relation))
+    note_unbounded_state(relation, "all values", "an exact quantile");
   else
     note_unbounded_state(relation, "every key",
                          keys.empty() ? "an aggregate without GROUP BY" : "an aggregate of rows that change");

@@ -85,7 +85,8 @@ constexpr AggregateMethod kExtreme = {Result::kOneValue, false, stats::make_extr
                                       weighted::make_group_extreme};
 constexpr AggregateMethod kRanks = {Result::kQuantile, false, stats::make_quantile, over::make_frame_quantile,
                                     weighted::make_group_quantile};
-constexpr AggregateMethod kSorted = {Result::kOneValue, false, stats::make_exact_quantile};
+constexpr AggregateMethod kSorted = {Result::kOneValue, false, stats::make_exact_quantile, nullptr,
+                                     weighted::make_group_exact_quantile};
 constexpr AggregateMethod kPlaced = {Result::kOneValue, true, stats::make_ordered_values, over::make_frame_values};
 constexpr AggregateMethod kListed = {Result::kAllValues, true, stats::make_ordered_values, over::make_frame_values,
                                      weighted::make_group_list};

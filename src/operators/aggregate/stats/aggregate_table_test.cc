@@ -202,7 +202,7 @@ void check_all_ways(std::string_view name, const AggregateFunction& function, co
     EXPECT_EQ(comparable(results), comparable(expected)) << way;
     EXPECT_EQ(other ? data_type_text(*other) : "", declared ? data_type_text(*declared) : "") << way;
   };
-  if (function.method.for_frames == nullptr) return;  // value_records_test.cc has the exact quantiles.
+  if (function.method.for_frames == nullptr) return check("weights", on_weights(column, call, &other));
   check("windows", in_windows(column, call, &other));
   const bool sees_nulls = function.method.follows_order && function.gives(AggregateMethod::Result::kOneValue);
   check("frames", in_frames(column, sees_nulls ? call + " ignore nulls" : call, &other));

@@ -36,6 +36,11 @@ bool has_spread(Aggregation::Kind kind, uint64_t count);
 // Aggregation::kWhole.
 rows::Value quantile_result(Aggregation::Kind kind, int64_t fraction, uint64_t total,
                             const std::function<double(uint64_t)>& value_at);
+// Returns how many of `count` sorted values come before the result of an exact quantile. The count is not 0.
+uint64_t rank_of_quantile(const Aggregation& aggregation, uint64_t count);
+// Appends the bytes by which exact quantiles order a value, whose packed form is `cell`. They end with that cell, and
+// none is a prefix of another.
+void put_quantile_rank(const rows::Value& value, std::string_view cell, std::string* rank);
 // The integer that has the order of the double. NaN is the greatest.
 constexpr int64_t kNanCode = 0x7ff8'0000'0000'0000;
 inline int64_t code_of(double real) {

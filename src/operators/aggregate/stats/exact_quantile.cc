@@ -13,16 +13,6 @@
 
 namespace rs::stats {
 namespace {
-// Returns how many of `count` sorted values come before the result.
-uint64_t rank_of_quantile(const Aggregation& aggregation, uint64_t count) {
-  constexpr uint64_t kWhole = Aggregation::kWhole;
-  const bool reaches = aggregation.kind == Aggregation::Kind::kValueReaching;
-  const unsigned __int128 parts = static_cast<unsigned __int128>(reaches ? count : count - 1) * aggregation.fraction;
-  if (aggregation.kind == Aggregation::Kind::kValueBelow) return static_cast<uint64_t>(parts / kWhole);
-  const auto above = static_cast<uint64_t>((parts + kWhole - 1) / kWhole);
-  return reaches ? std::max<uint64_t>(above, 1) - 1 : above;
-}
-
 template <class Visit>
 void for_each_cell(std::string_view cells, Visit visit) {
   while (!cells.empty()) {
@@ -38,7 +28,7 @@ struct GroupValues {
 };
 
 struct RankedCell {
-  std::string rank;  // The order key, and then what breaks ties. None is a prefix of another.
+  std::string rank;  // See put_quantile_rank().
   std::string_view cell;
   bool operator<(const RankedCell& other) const { return rank < other.rank; }
 };
@@ -157,9 +147,7 @@ class ExactQuantile final : public PerGroup<GroupValues, ValueKeeper> {
     for_each_cell(states_[group].cells, [&](std::string_view cell) {
       scratch_.clear();
       std::string& rank = cells.emplace_back(RankedCell{"", cell}).rank;
-      rows::put_order_key(rows::read_typed(cell, &scratch_).value_or(rows::Value()), false, &rank);
-      put_fixed(&rank, __builtin_bswap32(static_cast<uint32_t>(cell.size())));
-      rank += cell;
+      put_quantile_rank(rows::read_typed(cell, &scratch_).value_or(rows::Value()), cell, &rank);
     });
     return cells;
   }
@@ -215,6 +203,21 @@ class ExactQuantile final : public PerGroup<GroupValues, ValueKeeper> {
   mutable std::optional<Passing> passing_;
 };
 }  // namespace
+
+uint64_t rank_of_quantile(const Aggregation& aggregation, uint64_t count) {
+  constexpr uint64_t kWhole = Aggregation::kWhole;
+  const bool reaches = aggregation.kind == Aggregation::Kind::kValueReaching;
+  const unsigned __int128 parts = static_cast<unsigned __int128>(reaches ? count : count - 1) * aggregation.fraction;
+  if (aggregation.kind == Aggregation::Kind::kValueBelow) return static_cast<uint64_t>(parts / kWhole);
+  const auto above = static_cast<uint64_t>((parts + kWhole - 1) / kWhole);
+  return reaches ? std::max<uint64_t>(above, 1) - 1 : above;
+}
+
+void put_quantile_rank(const rows::Value& value, std::string_view cell, std::string* rank) {
+  rows::put_order_key(value, false, rank);
+  put_fixed(rank, __builtin_bswap32(static_cast<uint32_t>(cell.size())));
+  rank->append(cell);
+}
 
 std::unique_ptr<Aggregate> make_exact_quantile(const Aggregation& aggregation) {
   return std::make_unique<ExactQuantile>(aggregation);

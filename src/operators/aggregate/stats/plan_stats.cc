@@ -99,10 +99,13 @@ class StatsPlanner {
     if (call.arguments.size() != wanted && !has_limit)
       return expression_error(call.begin, call.text + (wanted == 1 ? " takes one argument" : " takes two arguments"),
                               usage);
-    if (call.distinct && function->kind != Kind::kCount)
+    const bool counts_distinct = call.distinct && function->kind == Kind::kCount;
+    if (call.distinct && !counts_distinct && (function->takes(Second::kOrder) || !can_keep_values(stage_, rows_)))
       return expression_error(call.begin, "only count takes distinct", "remove the repeated rows first: dedup COLUMN");
 
-    Aggregation aggregation{.kind = call.distinct ? Kind::kCountDistinct : function->kind};
+    Aggregation aggregation{.kind = counts_distinct ? Kind::kCountDistinct : function->kind,
+                            .is_distinct = call.distinct && !counts_distinct && function->kind != Kind::kMin &&
+                                           function->kind != Kind::kMax};
     RS_RETURN_IF_ERROR(check_not_literal(call, call.arguments[0]));
     const bool lists_floats = function->kind == Kind::kList && rows_.rules->keeps_exact_floats;
     RS_ASSIGN_OR_RETURN(value,
@@ -120,6 +123,7 @@ class StatsPlanner {
     }
     if (function->arguments.has_limit()) RS_RETURN_IF_ERROR(read_list_options(call, has_limit, usage, &aggregation));
     const RowColumn& input = columns_[typed(call.arguments[0])];
+    if (aggregation.is_distinct) aggregation.order = input.slot;
     if (function->gives(Result::kOneValue) && is_event_time(input)) event_times_.push_back(spec_.aggregations.size());
     aggregates_.push_back({.declared = stats::declared_result(*function, input.declared, *rows_.rules)});
     if (function->gives(Result::kCount)) aggregates_.back().type = rows::Type::kInteger;

@@ -52,14 +52,17 @@ struct Aggregation {
   Kind kind = Kind::kCountRows;
   // Null is skipped. So is a value of the wrong type, which the program must have converted or refused.
   rows::Slot argument = 0;
-  rows::Slot order = 0;   // Of kArgMin and kArgMax.
+  rows::Slot order = 0;   // Of kArgMin and kArgMax, and with `is_distinct`.
   uint32_t fraction = 0;  // Of a quantile, in parts of kWhole.
+  // Of the rows with the same text in `order`, only one counts. Only the aggregate of weighted rows has this.
+  bool is_distinct = false;
 
   // Only the kinds that follow the order have the remaining fields.
   std::vector<rows::Slot> place = {};  // In event time: the row's time, partition and sequence number.
   uint32_t limit = 1;                  // It keeps at most so many values.
   std::string separator = {};          // Of kJoinedText.
 
+  bool is_exact_quantile() const { return kind >= Kind::kValueBelow && kind <= Kind::kValueReaching; }
   bool follows_order() const;
   bool is_valid() const;
   void list_slots(SlotList& f) const;
@@ -79,11 +82,7 @@ struct StatsSpec {
   // packed (rows/vector/packed.h). Only an aggregate without windows that emits final values has this.
   bool is_bounded = false;
 
-  bool has_exact_quantile() const {
-    return std::ranges::any_of(aggregations, [](const Aggregation& each) {
-      return each.kind >= Aggregation::Kind::kValueBelow && each.kind <= Aggregation::Kind::kValueReaching;
-    });
-  }
+  bool has_exact_quantile() const { return std::ranges::any_of(aggregations, &Aggregation::is_exact_quantile); }
   bool follows_order() const { return std::ranges::any_of(aggregations, &Aggregation::follows_order); }
   void list_slots(SlotList& f) const { f(program, keys, aggregations); }
   VerbFacts facts() const { return {.aggregates = this}; }
@@ -134,7 +133,11 @@ VerbDecoder dedup_decoder();
 
 template <class Fields>
 void fields_of(Aggregation& aggregation, Fields& f) {
-  f(choice(aggregation.kind, Aggregation::kNewestKind), aggregation.argument, aggregation.order, aggregation.fraction);
+  constexpr uint32_t kDistinctBit = uint32_t{1} << 31;  // No fraction has it.
+  uint32_t fraction = aggregation.fraction | (aggregation.is_distinct ? kDistinctBit : 0);
+  f(choice(aggregation.kind, Aggregation::kNewestKind), aggregation.argument, aggregation.order, fraction);
+  aggregation.fraction = fraction & ~kDistinctBit;
+  aggregation.is_distinct = (fraction & kDistinctBit) != 0;
   if (aggregation.follows_order()) f(aggregation.place, aggregation.limit, aggregation.separator);
 }
 template <class Fields>

@@ -143,7 +143,7 @@ std::optional<rows::Slot> required_slot(const StatsSpec& spec) {
 
 void Aggregation::list_slots(SlotList& f) const {
   if (kind != Kind::kCountRows) f(argument);
-  if (aggregate_of(kind).takes(AggregateArguments::Second::kOrder)) f(order);
+  if (is_distinct || aggregate_of(kind).takes(AggregateArguments::Second::kOrder)) f(order);
   f(place);
 }
 
