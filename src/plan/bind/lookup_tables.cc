@@ -192,8 +192,8 @@ class LookupWriter final : public rows::RowReceiver {
     const bool has_words =
         !allows_repeats_ && table_.keys == 1 && key.form.type == rows::WordType::kExact && key.form.scale == 0;
     for (const uint32_t row : batch.rows) {
-      if (has_words && static_cast<uint64_t>(key.words[row]) < kSmallKeys && !key.has_null_word(row)) {
-        if (!add_small_integer(static_cast<uint64_t>(key.words[row]), row)) return duplicate(batch, row);
+      if (has_words && !key.has_null_word(row)) {
+        if (!add_integer(static_cast<uint64_t>(key.words[row]), row)) return duplicate(batch, row);
       } else {
         RS_RETURN_IF_ERROR(add(batch, row));
       }
@@ -201,6 +201,13 @@ class LookupWriter final : public rows::RowReceiver {
     return table_.rows.size() > kMostEncodedLookupBytes / 4 * 3 ? lookup_too_long(name_) : Ok();
   }
   Status refuse(std::string_view, const Status& why) override { return in_lookup_table(why, name_); }
+
+  // Follows the last row. Sorting the other integers once costs far less than a growing set of them.
+  Status finish() {
+    std::ranges::sort(other_integers_);
+    const auto repeated = std::ranges::adjacent_find(other_integers_);
+    return repeated == other_integers_.end() ? Ok() : duplicate(absl::StrCat(*repeated));
+  }
 
  private:
   // Returns false if the row has no key.
@@ -224,10 +231,14 @@ class LookupWriter final : public rows::RowReceiver {
     return {begin, end + 1};
   }
 
-  // Returns false if the key is repeated.
-  bool add_small_integer(uint64_t key, uint32_t row) {
-    uint8_t& bits = rows::room_in(&has_small_integer_, std::bit_ceil(key / 8 + 1))[key / 8];
-    if ((std::exchange(bits, bits | 1 << key % 8) >> key % 8 & 1) != 0) return false;
+  // Returns false if the key is small and repeated.
+  bool add_integer(uint64_t key, uint32_t row) {
+    if (key < kSmallKeys) {
+      uint8_t& bits = rows::room_in(&has_small_integer_, std::bit_ceil(key / 8 + 1))[key / 8];
+      if ((std::exchange(bits, bits | 1 << key % 8) >> key % 8 & 1) != 0) return false;
+    } else {
+      other_integers_.push_back(static_cast<int64_t>(key));
+    }
     table_.rows += line_of(row);
     return true;
   }
@@ -235,9 +246,8 @@ class LookupWriter final : public rows::RowReceiver {
   // A row without a key matches nothing. A row that is repeated exactly changes nothing.
   Status add(const rows::RowBatch& batch, uint32_t row) {
     if (!read_key(batch, row)) return Ok();
-    if (const auto number = static_cast<uint64_t>(rows::integer_of_key(key_).value_or(-1));
-        !allows_repeats_ && number < kSmallKeys)
-      return add_small_integer(number, row) ? Ok() : duplicate(batch, row);
+    if (const std::optional<int64_t> number = rows::integer_of_key(key_); number && !allows_repeats_)
+      return add_integer(static_cast<uint64_t>(*number), row) ? Ok() : duplicate(batch, row);
     const std::string_view line = line_of(row);
     std::string& text = table_.rows;
     size_t key_bytes = 0;
@@ -256,6 +266,9 @@ class LookupWriter final : public rows::RowReceiver {
       key += slot > 1 ? ", " : "";
       key += rows::to_text(batch.slots[slot][row], batch.arena).substr(0, kShownBytes);
     }
+    return duplicate(key);
+  }
+  Status duplicate(const std::string& key) const {
     return make_error(
         ErrorId::kLookupTable,
         absl::StrCat(name_, allows_repeats_ ? " has different" : " has several", " rows with the key `", key, "`"),
@@ -270,7 +283,9 @@ class LookupWriter final : public rows::RowReceiver {
   rows::RowEncoder encoder_;
   std::string key_;
   std::vector<char> line_;
-  std::vector<uint8_t> has_small_integer_;              // Its bits stand in for the map where rows may not be repeated.
+  // Where rows may not be repeated, these bits and this list stand in for the map.
+  std::vector<uint8_t> has_small_integer_;
+  std::vector<int64_t> other_integers_;
   absl::flat_hash_map<std::string, size_t> values_at_;  // For each key, where the rest of its row starts in the rows.
 };
 
@@ -418,6 +433,7 @@ StatusOr<LookupTable> read_lookup_table(const LookupWords& words, uint32_t revis
   rows::Runner runner(program);
   if (!lines.empty()) RS_RETURN_IF_ERROR(runner.add(lines, writer));
   RS_RETURN_IF_ERROR(runner.flush(writer));
+  RS_RETURN_IF_ERROR(writer.finish());
   return table;
 }
 

@@ -50,6 +50,15 @@ TEST_F(LookupTablesTest, AKeyHasOneRow) {
   EXPECT_TRUE(read("id,name,n\n1,a,5\n1,b,6\n", "lookup csv:/t on id, name").ok());
 }
 
+TEST_F(LookupTablesTest, ARepeatedKeyIsFoundAmongManyLargeOnes) {
+  std::string table = "id\n";
+  for (int64_t i = -3000; i < 3000; ++i) table += std::to_string(i * 100'000'007) + "\n";
+  ASSERT_TRUE(read(table, "lookup csv:/t add=all on id").ok());
+  EXPECT_EQ(outline(), "id 6000");
+  for (const char* const key : {"-300000021000\n", "100000007.0\n"})
+    EXPECT_EQ(error_id(read(table + key, "lookup csv:/t add=all on id")), ErrorId::kLookupTable) << key;
+}
+
 TEST_F(LookupTablesTest, WhatCannotBeATableIsRefused) {
   EXPECT_EQ(error_id(read("id,name\n1,a\n", "lookup csv:/t header=1 on key")), ErrorId::kNoColumn);
   EXPECT_EQ(error_id(read("", "lookup csv:/missing on id")), ErrorId::kNoInput);

@@ -1,14 +1,18 @@
 // The table of a Lookup step as columns, and the search for its rows.
 #include <algorithm>
+#include <array>
 #include <map>
 #include <mutex>  // tidy-allow(sharing): the tasks of one process read the same index.
 #include <ranges>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/bytes.h"
 #include "base/check.h"
+#include "base/hash.h"
 #include "format/text/scan.h"
 #include "rows/program/lookup_table.h"
+#include "rows/program/rows_by_word.h"
 #include "rows/value/convert.h"
 #include "rows/vector/packed.h"
 
@@ -21,32 +25,34 @@ struct LookupIndex {
     std::vector<int64_t> words;
     std::vector<uint8_t> nulls;
     bool has_nulls = false;  // In another row than 0.
-    bool is_key = false;     // Its words are those that `by_integer` finds.
+    bool is_key = false;     // Its words are the keys of their rows.
     Dictionary dictionary;
     std::vector<uint32_t> codes;
   };
   std::vector<Column> columns;
 
-  // If the keys are single integers that lie close together, `by_integer` has the row of each from `least` on.
+  bool has_integer_keys = false;  // Each key is one integer.
+  // If those lie close together, `by_integer` has the row of each from `least` on.
   int64_t least = 0;
   std::vector<uint32_t> by_integer;
-  absl::flat_hash_map<std::string, uint32_t> by_key;
+  // Otherwise a word is the integer itself, or the hash of another key. `keys` has those others, each after its size.
+  RowsByWord by_word;
+  std::string keys;
 
-  uint32_t row_of_integer(int64_t key) const {
+  uint32_t row_of_close_integer(int64_t key) const {
     const uint64_t place = static_cast<uint64_t>(key) - static_cast<uint64_t>(least);
     return place < by_integer.size() ? by_integer[place] : 0;
   }
-  uint32_t row_of_key(const std::string& key) const {
-    if (!by_integer.empty()) {
-      const std::optional<int64_t> number = integer_of_key(key);
-      return number ? row_of_integer(*number) : 0;
-    }
-    const auto found = by_key.find(key);
-    return found == by_key.end() ? 0 : found->second;
+  std::string_view key_at(size_t offset) const {
+    uint32_t size = 0;
+    std::memcpy(&size, &keys[offset], sizeof size);
+    return {keys.data() + offset + sizeof size, size};
   }
 };
 
 namespace {
+constexpr size_t kKeysAtOnce = 64;  // Their entries are prefetched together.
+
 bool has_integers(const WordForm& form) { return form.type == WordType::kExact && form.scale == 0; }
 
 Value value_of_table_cell(std::string_view cell, Arena* arena) {
@@ -143,53 +149,145 @@ void for_each_key(const Lookup& lookup, Visit visit) {
   });
 }
 
-// Returns false unless each key is one integer, and they lie close together.
-bool index_by_integer(const Lookup& lookup, size_t count, LookupIndex* index) {
-  constexpr uint64_t kSmallSpan = uint64_t{1} << 18, kMostSpanOfKey = 16;
-  if (lookup.keys.size() != 1) return false;
-  std::vector<std::pair<int64_t, uint32_t>> rows;
-  rows.reserve(count);
+// Returns an entry for each row whose key can match, or nothing unless each such key is one integer.
+std::vector<RowsByWord::Entry> integer_entries(const Lookup& lookup, size_t count) {
+  if (lookup.keys.size() != 1) return {};
+  std::vector<RowsByWord::Entry> entries;
+  entries.reserve(count);
   bool are_integers = true;
   Arena arena;
   std::string key;
-  uint32_t number = 0;
+  uint32_t row = 0;
   for_each_line(lookup.table, [&](std::string_view line) {
     const std::string_view cell(line.begin(), std::ranges::find(line, '\t'));
-    ++number;
+    ++row;
     if (int64_t word = 0; cell.starts_with(static_cast<char>(kPackedSpelledInteger)) && read_packed(cell, &word)) {
-      rows.emplace_back(word, number);
+      entries.push_back({static_cast<uint64_t>(word), row});
     } else if (key.clear(); are_integers && put_lookup_key(value_of_table_cell(cell, &arena), &key)) {
       are_integers = integer_of_key(key).has_value();
-      rows.emplace_back(integer_of_key(key).value_or(0), number);
+      entries.push_back({static_cast<uint64_t>(integer_of_key(key).value_or(0)), row});
     }
   });
-  if (!are_integers || rows.empty()) return false;
-  const auto [first, last] = std::ranges::minmax(rows);
-  const auto place_of = [least = first.first](int64_t key) {
-    return static_cast<uint64_t>(key) - static_cast<uint64_t>(least);
-  };
-  if (place_of(last.first) >= std::max(kSmallSpan, kMostSpanOfKey * rows.size())) return false;
-  index->least = first.first;
-  index->by_integer.resize(place_of(last.first) + 1);
-  for (const auto& [key, row] : std::views::reverse(rows)) index->by_integer[place_of(key)] = row;
+  if (!are_integers) return {};
+  return entries;
+}
+
+// Appends the keys to those of the index.
+std::vector<RowsByWord::Entry> hashed_entries(const Lookup& lookup, size_t count, LookupIndex* index) {
+  std::vector<RowsByWord::Entry> entries;
+  entries.reserve(count);
+  for_each_key(lookup, [&](uint32_t row, const std::string& key) {
+    RS_CHECK(index->keys.size() + key.size() <= UINT32_MAX, "the size of a table is limited");
+    entries.push_back({hash64(key), row, static_cast<uint32_t>(index->keys.size())});
+    put_fixed(&index->keys, static_cast<uint32_t>(key.size()));
+    index->keys += key;
+  });
+  return entries;
+}
+
+// Returns false unless the integers lie close together.
+bool index_by_integer(std::span<const RowsByWord::Entry> entries, LookupIndex* index) {
+  constexpr uint64_t kSmallSpan = uint64_t{1} << 18, kMostSpanOfKey = 16;
+  const auto [first, last] =
+      std::ranges::minmax(entries, {}, [](const RowsByWord::Entry& entry) { return static_cast<int64_t>(entry.word); });
+  if (last.word - first.word >= std::max(kSmallSpan, kMostSpanOfKey * entries.size())) return false;
+  index->least = static_cast<int64_t>(first.word);
+  index->by_integer.resize(last.word - first.word + 1);
+  for (const RowsByWord::Entry& entry : std::views::reverse(entries))
+    index->by_integer[entry.word - first.word] = entry.row;
   return true;
+}
+
+void index_by_word(std::span<const RowsByWord::Entry> entries, LookupIndex* index) {
+  RowsByWord& table = index->by_word = RowsByWord(entries.size());
+  for (size_t i = 0; i < entries.size(); ++i) {
+    if (i + kKeysAtOnce < entries.size()) table.prefetch(entries[i + kKeysAtOnce].word);
+    const RowsByWord::Entry& entry = entries[i];
+    table.add(entry, [&](const RowsByWord::Entry& earlier) {
+      return index->has_integer_keys || index->key_at(earlier.key_offset) == index->key_at(entry.key_offset);
+    });
+  }
 }
 
 LookupIndex index_of_table(const Lookup& lookup) {
   LookupIndex index;
   const size_t rows = count_newlines(lookup.table);
-  if (!index_by_integer(lookup, rows, &index)) {
-    index.by_key.reserve(rows);
-    for_each_key(lookup, [&](uint32_t row, const std::string& key) { index.by_key.try_emplace(key, row); });
-  }
+  std::vector<RowsByWord::Entry> entries = integer_entries(lookup, rows);
+  index.has_integer_keys = !entries.empty();
+  if (!index.has_integer_keys) entries = hashed_entries(lookup, rows, &index);
+  if (!index.has_integer_keys || !index_by_integer(entries, &index)) index_by_word(entries, &index);
   index.columns.resize(lookup.slots.size());
   read_table_columns(lookup, rows, &index.columns);
   for (LookupIndex::Column& column : index.columns) {
-    column.is_key = !index.by_integer.empty() && !column.has_nulls && has_integers(column.form);
-    for (uint32_t row = 1; row <= rows && column.is_key; ++row)
-      column.is_key = index.row_of_integer(column.words[row]) == row;
+    column.is_key = index.has_integer_keys && !column.has_nulls && has_integers(column.form) &&
+                    std::ranges::all_of(entries, [&column](const RowsByWord::Entry& entry) {
+                      return static_cast<uint64_t>(column.words[entry.row]) == entry.word;
+                    });
   }
   return index;
+}
+
+// Each function named find_* sets found[row] for each of the rows.
+void find_integers(const LookupIndex& index, const Vector& keys, Selected rows, uint32_t* found) {
+  if (!index.by_integer.empty()) {
+    for (const uint32_t row : rows)
+      found[row] = keys.has_null_word(row) ? 0 : index.row_of_close_integer(keys.words[row]);
+    return;
+  }
+  for (const uint32_t row : rows) index.by_word.prefetch(static_cast<uint64_t>(keys.words[row]));
+  for (const uint32_t row : rows)
+    found[row] = keys.has_null_word(row) ? 0 : index.by_word.find(static_cast<uint64_t>(keys.words[row])).row;
+}
+
+// The keys of up to kKeysAtOnce rows, back to back. A row that can match nothing has an empty one.
+class PackedKeys {
+ public:
+  // A column either has integer words, or values.
+  PackedKeys(std::span<const Vector> columns, Selected rows, std::string* bytes) : bytes_(*bytes) {
+    bytes->clear();
+    for (size_t i = 0; i < rows.size(); ++i) {
+      const auto put = [bytes, row = rows[i]](const Vector& column) {
+        if (!column.has_words()) return put_lookup_key(column.values[row], bytes);
+        char key[kIntegerKeyBytes];
+        put_integer_key(column.words[row], key);
+        bytes->append(key, sizeof key);
+        return !column.has_null_word(row);
+      };
+      if (!std::ranges::all_of(columns, put)) bytes->resize(offsets_[i]);
+      offsets_[i + 1] = bytes->size();
+    }
+  }
+  std::string_view operator[](size_t i) const { return {bytes_.data() + offsets_[i], offsets_[i + 1] - offsets_[i]}; }
+
+ private:
+  const std::string& bytes_;
+  std::array<size_t, kKeysAtOnce + 1> offsets_ = {};
+};
+
+void find_packed_integers(const LookupIndex& index, const PackedKeys& keys, Selected rows, uint32_t* found) {
+  for (size_t i = 0; i < rows.size() && index.by_integer.empty(); ++i)
+    index.by_word.prefetch(static_cast<uint64_t>(integer_of_key(keys[i]).value_or(0)));
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const std::optional<int64_t> number = integer_of_key(keys[i]);
+    found[rows[i]] = !number                    ? 0
+                     : index.by_integer.empty() ? index.by_word.find(static_cast<uint64_t>(*number)).row
+                                                : index.row_of_close_integer(*number);
+  }
+}
+
+// No key of the table is empty.
+void find_packed_keys(const LookupIndex& index, const PackedKeys& keys, Selected rows, uint32_t* found) {
+  std::array<uint64_t, kKeysAtOnce> hashes = {};
+  for (size_t i = 0; i < rows.size(); ++i) {
+    hashes[i] = hash64(keys[i]);
+    index.by_word.prefetch(hashes[i]);
+  }
+  for (size_t i = 0; i < rows.size(); ++i)
+    __builtin_prefetch(index.keys.data() + index.by_word.find(hashes[i]).key_offset);
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const auto has_key = [&](const RowsByWord::Entry& entry) { return index.key_at(entry.key_offset) == keys[i]; };
+    found[rows[i]] = index.by_word.find(hashes[i], has_key).row;
+  }
 }
 
 // A step outlives its index, so no other step can have its address while the entry is alive.
@@ -226,16 +324,21 @@ std::optional<std::pair<int64_t, int64_t>> LookupTable::integer_range() const {
 void LookupTable::find_rows(const Columns& slots, Selected rows) {
   uint32_t* const found = room_in(&found_, rows.back() + size_t{1});
   const LookupIndex& index = *index_;
-  const Vector first = slots.vector(lookup_.keys[0]);
-  if (!index.by_integer.empty() && has_integers(first.form)) {
-    for (const uint32_t row : rows) found[row] = first.has_null_word(row) ? 0 : index.row_of_integer(first.words[row]);
-    return;
+  std::vector<Vector> columns;
+  columns.reserve(lookup_.keys.size());
+  for (const Slot& key : lookup_.keys) {
+    const Vector vector = slots.vector(key);
+    columns.push_back(has_integers(vector.form) ? vector
+                                                : Vector{.values = slots.values_of({&key, 1}, rows)[key].data()});
   }
-  const std::span<const Column> values = slots.values_of(lookup_.keys, rows);
-  for (const uint32_t row : rows) {
-    key_.clear();
-    const auto put = [&](Slot key) { return put_lookup_key(values[key][row], &key_); };
-    found[row] = std::ranges::all_of(lookup_.keys, put) ? index.row_of_key(key_) : 0;
+  for (size_t first = 0; first < rows.size(); first += kKeysAtOnce) {
+    const Selected some = rows.subspan(first, std::min(kKeysAtOnce, rows.size() - first));
+    if (!index.has_integer_keys)
+      find_packed_keys(index, PackedKeys(columns, some, &key_), some, found);
+    else if (columns[0].has_words())
+      find_integers(index, columns[0], some, found);
+    else
+      find_packed_integers(index, PackedKeys(columns, some, &key_), some, found);
   }
 }
 

@@ -191,6 +191,67 @@ TEST(RowRunner, LooksUpKeysByValue) {
   EXPECT_EQ(rows.values, (Lines{"seven", "seven", "seven", "code", "", "", "Namibia"}));
 }
 
+// The table's keys are multiples of `step`, with repetitions and nulls. Each row adds its own number.
+void compare_lookup_with_map(int64_t step, size_t width, const std::string& suffix, bool probes_words) {
+  std::mt19937 random(static_cast<uint32_t>(step));
+  const auto draw = [&](bool is_integer) {
+    if (random() % 20 == 0) return std::string();
+    const std::string number = std::to_string((static_cast<int64_t>(random() % (width == 1 ? 4000 : 60)) - 9) * step);
+    return is_integer ? number : number + (random() % 2 == 0 ? suffix : ".0");
+  };
+  const auto packed = [](const Lines& cells) {
+    std::string key;
+    for (const std::string& cell : cells)
+      if (!put_lookup_key(Value::of_cell(cell), &key)) return std::string();
+    return key;
+  };
+  std::vector<Lines> table;
+  std::map<std::string, std::string> wanted;
+  for (int row = 0; row < 3000; ++row) {
+    Lines& cells = table.emplace_back(width);
+    for (std::string& cell : cells) cell = draw(false);
+    if (!packed(cells).empty()) wanted.emplace(packed(cells), std::to_string(row));
+    cells.push_back(std::to_string(row));
+  }
+  Lookup lookup{.keys = {1, 2}, .table = table_of_cells(table), .slots = {0}};
+  lookup.keys.resize(width);
+
+  constexpr uint32_t kRows = 1000;
+  std::vector<Lines> probes(kRows, Lines(width));
+  std::vector<uint32_t> selected;
+  std::vector<std::vector<int64_t>> words(width, std::vector<int64_t>(kRows));
+  std::vector<std::vector<uint8_t>> nulls(width, std::vector<uint8_t>(kRows));
+  Arena arena;
+  Columns slots(std::vector<Column>(3, Column(kRows)));
+  slots.begin_batch(&selected, &arena);
+  for (uint32_t row = 0; row < kRows; ++row) {
+    if (row % 7 != 0) selected.push_back(row);
+    for (size_t i = 0; i < width; ++i) {
+      const std::string& cell = probes[row][i] = draw(probes_words || row % 2 == 0);
+      slots.writable()[i + 1][row] = Value::of_cell(cell);
+      nulls[i][row] = cell.empty() ? 1 : 0;
+      words[i][row] = probes_words && !cell.empty() ? std::stoll(cell) : 0;
+    }
+  }
+  for (size_t i = 0; i < width && probes_words; ++i)
+    slots.set(lookup.keys[i], {.form = {WordType::kExact}, .words = words[i].data(), .nulls = nulls[i].data()});
+  LookupTable index(lookup);
+  index.run(&slots, selected);
+  size_t matches = 0;
+  for (const uint32_t row : selected) {
+    ASSERT_EQ(to_text(slots[0][row], &arena), wanted[packed(probes[row])]) << step << " " << width << " " << row;
+    matches += slots[0][row].is_null() ? 0 : 1;
+  }
+  EXPECT_GT(matches, 50u);
+}
+
+TEST(LookupIndex, FindsTheFirstRowOfEachKey) {
+  for (const int64_t step : {int64_t{1}, int64_t{1009}, int64_t{1} << 51})
+    for (const size_t width : {1, 2})
+      for (const char* const suffix : {"", "x"})
+        for (const bool probes_words : {false, true}) compare_lookup_with_map(step, width, suffix, probes_words);
+}
+
 TEST(LookupKeys, TellApartWhatDiffers) {
   const auto key = [](const Value& value) {
     std::string bytes;
