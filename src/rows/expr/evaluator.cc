@@ -314,6 +314,10 @@ Vector Evaluator::coalesce(uint32_t index, Selected rows, Value* space) {
   for (const uint32_t argument : nodes_[index].arguments) {
     if (state.undecided.empty()) break;
     Vector vector = evaluate(argument, state.undecided, space);
+    // A column that a file lacks costs nothing.
+    if (vector.is_constant && vector.values->is_null()) continue;
+    if (vector.has_words() && state.undecided.size() == rows.size() && argument == nodes_[index].arguments.back())
+      return vector;
     if (!vector.has_words() && vector.values == nullptr) {
       copy_values(vector, state.undecided, input_.arena, space);
       vector = {.values = space};
