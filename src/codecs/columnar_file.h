@@ -2,6 +2,7 @@
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -27,6 +28,11 @@ class ColumnarFile {
     size_t group = 0;
     uint64_t first = 0, count = 0;
   };
+  struct Totals {                         // Of one column in one group. Each is exact, or absent.
+    std::optional<uint64_t> values = {};  // The number of those that are not null.
+    rows::Value least = {}, greatest = {};
+    bool is_text = false;  // The extremes are those in the order of bytes.
+  };
   virtual ~ColumnarFile() = default;
 
   // JSON's null then differs from SQL's (format/json/json_null.h). REQUIRES: the file is not open yet.
@@ -39,6 +45,8 @@ class ColumnarFile {
   std::span<const Group> groups() const { return groups_; }
   // What the statistics say about the values at a path. Texts are put into the arena.
   virtual rows::ValueRange range_of(size_t group, const JsonPath& path, rows::Arena* arena) const = 0;
+  // The same for a whole column, but its extremes are values that read_values() would give.
+  virtual Totals totals_of(size_t /*group*/, const std::string& /*column*/, rows::Arena* /*arena*/) const { return {}; }
   // The number of distinct values at a path, as a dictionary tells it. It is 0 if there is no complete one.
   virtual uint64_t distinct_values(size_t /*group*/, const JsonPath& /*path*/) { return 0; }
 

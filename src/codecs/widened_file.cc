@@ -123,6 +123,19 @@ class WidenedFile final : public ColumnarFile {
     return range;
   }
 
+  Totals totals_of(size_t group, const std::string& column, rows::Arena* arena) const override {
+    const std::optional<StoredPath> stored = stored_path(row_.value(), {{.name = column}});
+    if (!stored) return {.values = 0};
+    if (stored->path.size() != 1 || !stored->within.empty() || stored->widening->is_nested()) return {};
+    Totals totals = file_->totals_of(group, stored->path[0].name, arena);
+    if (!stored->widening->changes_values()) return totals;
+    if (stored->widening->kind == Widening::Kind::kBlob) return {.values = totals.values};
+    ColumnWidener widener(*stored);
+    totals.least = widener.widen(totals.least, arena);
+    totals.greatest = widener.widen(totals.greatest, arena);
+    return totals;
+  }
+
   void select(std::span<const JsonPath> paths) override {
     std::vector<JsonPath> stored_paths;
     for (const JsonPath& path : paths) {

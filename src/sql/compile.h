@@ -27,6 +27,8 @@ struct SourceSize {
   TableStatistics columns = {};
   // The tables that the script takes from Parquet files into its `lookup` stages may have so many bytes in all.
   size_t most_lookup_bytes = 0;
+  // Aggregates may take the totals of Parquet's footers. An update could not continue those with the ordinary ones.
+  bool may_use_totals = false;
 };
 
 // Prepares a job that has one string of a FROM clause, so that bind_job() finds its columns: sets the tables of its

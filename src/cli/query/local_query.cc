@@ -55,6 +55,14 @@ sql::InspectSource sources_of_command(Invocation::Command command, const Command
   return sources_of_run(std::move(deps), reach, console, options.save.empty() ? with_memory(run).memory_bytes : 0);
 }
 
+sql::InspectSource with_footer_totals(sql::InspectSource inspect) {
+  return [inspect = std::move(inspect)](JobSpec* job) {
+    StatusOr<sql::SourceSize> size = inspect(job);
+    if (size.ok()) size->may_use_totals = true;
+    return size;
+  };
+}
+
 // On a terminal, the prompt chooses its own kind of table unless an option asks for other output.
 StatusOr<ResultStyle> style_of_command(const Query& query, const CommandOptions& options, const Console& console) {
   ResultStyle style = query.style;
@@ -115,8 +123,10 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     to_run.emits_changes = !options.emit.empty();
     to_run.shows_table = to->command == Invocation::Command::kRun && can_redraw(console) && options.save.empty() &&
                          !options.json && options.emit.empty() && !options.engine.starts_with("spark");
-    RS_ASSIGN_OR_RETURN(compiled, compile_query(to_run, sources_of_command(to->command, options, run, console, backend),
-                                                backend.directory));
+    sql::InspectSource sources = sources_of_command(to->command, options, run, console, backend);
+    const bool may_be_updated = run.state || !options.save.empty() || query.serves_views;
+    if (!may_be_updated && !to_run.is_for_spark) sources = with_footer_totals(std::move(sources));
+    RS_ASSIGN_OR_RETURN(compiled, compile_query(to_run, sources, backend.directory));
     to->compiled = std::move(compiled);
   }
   const bool checks = to->command == Invocation::Command::kCheck;

@@ -148,6 +148,9 @@ void read_statistics(ThriftReader& in, ChunkMetadata* chunk) {
     if (field == 3) chunk->nulls = in.integer();
     if (field == 5) chunk->greatest = in.bytes();
     if (field == 6) chunk->least = in.bytes();
+    if (field == 7) chunk->is_greatest_exact = in.boolean();
+    if (field == 8) chunk->is_least_exact = in.boolean();
+    if (field == 9) chunk->nans = in.integer();
   });
 }
 

@@ -14,9 +14,10 @@ struct ChunkMetadata {
   uint64_t entries = 0, plain_bytes = 0;
   uint64_t text_bytes = 0;  // The size of its byte arrays without a dictionary, if the writer has recorded it.
   int64_t compression = 0;
-  int64_t nulls = -1;  // A negative number means that it is not known.
+  int64_t nulls = -1, nans = -1;  // A negative number means that it is not known.
   // These refer to the footer, and are set only if they follow the order of the column's type.
   std::optional<std::string_view> least = {}, greatest = {};
+  std::optional<bool> is_least_exact = {}, is_greatest_exact = {};  // Older writers do not tell.
 };
 
 struct GroupMetadata {

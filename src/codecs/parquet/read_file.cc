@@ -7,6 +7,8 @@
 
 #include "base/check.h"
 #include "codecs/parquet/field_reader.h"
+#include "rows/value/characters.h"
+#include "rows/value/convert.h"
 
 namespace rs::codecs {
 namespace {
@@ -54,6 +56,32 @@ rows::Value bound_of(const SchemaNode& leaf, std::optional<std::string_view> byt
   return value.type == rows::Type::kFloat && std::isnan(value.real) ? rows::Value() : value;
 }
 
+// Returns null unless the bound is a value of the chunk, and no other value could take its place. Writers that do not
+// tell whether it is exact are trusted only with whole numbers, since they have cut texts and misordered other types.
+rows::Value extreme_of(const SchemaNode& leaf, std::optional<std::string_view> bytes, std::optional<bool> is_exact,
+                       rows::Arena* arena) {
+  const bool is_whole =
+      leaf.physical == Physical::kBoolean || leaf.physical == Physical::kInt32 || leaf.physical == Physical::kInt64;
+  if (!bytes || !is_exact.value_or(is_whole)) return {};
+  rows::Value value;
+  if (leaf.physical == Physical::kBoolean) {
+    if (bytes->size() == 1) rows::set_from_word(word_form_of(leaf), bytes->front() & 1, arena, &value);
+    return value;
+  }
+  value = bound_of(leaf, bytes, arena);
+  if (value.is_null()) return {};
+  if (leaf.logical == Logical::kText) return rows::is_strict_utf8(*bytes) ? value : rows::Value();
+  // The bounds of floats include both zeros, whichever the chunk has.
+  if (leaf.physical == Physical::kFloat || leaf.physical == Physical::kDouble)
+    return value.is_number() && rows::to_double(value) != 0 ? value : rows::Value();
+  // Infinite and distant times, and those with nanoseconds, are not ordered by their text.
+  PlainValues plain;
+  int64_t word = 0;
+  const bool is_time = leaf.logical == Logical::kDate || leaf.logical == Logical::kTimestamp;
+  if (is_time && !(read_plain_values(leaf, 1, &*bytes, &plain) && read_words(leaf, plain, 0, {&word, 1}))) return {};
+  return value;
+}
+
 void keep_json_nulls_in(SchemaNode* node) {
   node->keeps_json_null = true;
   for (SchemaNode& child : node->children) keep_json_nulls_in(&child);
@@ -99,6 +127,24 @@ class ParquetFile final : public ColumnarFile {
             .greatest = may_have_nan ? rows::Value() : bound_of(leaf, chunk.greatest, arena),
             .is_text = leaf.logical == Logical::kText,
             .nulls = chunk.nulls >= 0 ? std::optional<uint64_t>(chunk.nulls) : std::nullopt};
+  }
+
+  Totals totals_of(size_t group, const std::string& column, rows::Arena* arena) const override {
+    const Field* const field = find_field(row_, by_name_, {{.name = column}}).field;
+    if (field == nullptr) return {.values = 0};
+    if (field->leaf == nullptr || field->leaf->logical == Logical::kJson || field->leaf->logical == Logical::kNull)
+      return {};
+    const SchemaNode& leaf = *field->leaf;
+    const ChunkMetadata& chunk = metadata_.groups.at(group).chunks.at(field->first_column);
+    const bool is_float = leaf.physical == Physical::kFloat || leaf.physical == Physical::kDouble;
+    Totals totals{.least = extreme_of(leaf, chunk.least, chunk.is_least_exact, arena),
+                  .is_text = leaf.logical == Logical::kText};
+    if (!is_float || chunk.nans == 0)
+      totals.greatest = extreme_of(leaf, chunk.greatest, chunk.is_greatest_exact, arena);
+    const int64_t nulls = field->defined > 0 ? chunk.nulls : 0;
+    if (nulls >= 0 && std::cmp_less_equal(nulls, groups_[group].rows))
+      totals.values = groups_[group].rows - static_cast<uint64_t>(nulls);
+    return totals;
   }
 
   // Writers stop adding to a dictionary at about 1 MiB.

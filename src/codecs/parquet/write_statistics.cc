@@ -63,6 +63,8 @@ ThriftStruct ChunkStatistics::encoded(int64_t nulls) const {
   const bool has_order = !has_nan_ && leaf_->logical != Logical::kInterval;
   if (has_values_ && has_order && std::max(least_.size(), greatest_.size()) <= kLongestBound)
     statistics.binary(5, greatest_).binary(6, least_).boolean(7, true).boolean(8, true);
+  if (!has_nan_ && (leaf_->physical == Physical::kFloat || leaf_->physical == Physical::kDouble))
+    statistics.int64(9, 0);  // This count of NaN tells readers that the maximum leaves none out.
   return statistics;
 }
 }  // namespace rs::codecs

@@ -65,7 +65,45 @@ StatusOr<bool> FileScan::open() {
   }
   if (plan_.paths) file_->select(*plan_.paths);
   if (!plan_.directories.children.empty()) find_directory_values();
+  if (!plan_.totals.empty()) find_totals();
   return true;
+}
+
+void FileScan::find_totals() {
+  const DataType own = file_->schema();
+  const auto is_total = [](const DataType& column) { return footer_column_named(column.name).has_value(); };
+  if (std::ranges::any_of(own.children, is_total)) return;
+  for (size_t group = 0; group < groups_.size(); ++group, texts_.clear())
+    groups_[group].has_totals = totals_of(group, &texts_).has_value();
+}
+
+std::optional<rows::Column> FileScan::totals_of(size_t group, rows::Arena* arena) const {
+  const uint64_t count = file_->groups()[group].rows;
+  rows::Column values;
+  for (const std::optional<FooterColumn>& wanted : plan_.totals) {
+    using enum FooterColumn::Kind;
+    rows::Value& value = values.emplace_back();
+    if (!wanted) continue;
+    ColumnarFile::Totals totals{.values = count};
+    const bool wants_text = wanted->kind == kMinText || wanted->kind == kMaxText;
+    if (const rows::Value* const constant = directory_value({{.name = wanted->column}}))
+      totals = {constant->is_null() ? 0 : count, *constant, *constant, wants_text};
+    else if (wanted->kind != kRows)
+      totals = file_->totals_of(group, wanted->column, arena);
+    if (wanted->kind == kRows || wanted->kind == kCount) {
+      if (!totals.values) return std::nullopt;
+      value = rows::Value::of_integer(static_cast<int64_t>(*totals.values));
+    } else if (totals.values != 0) {
+      value = wanted->kind == kMin || wanted->kind == kMinText ? totals.least : totals.greatest;
+      if (value.is_null() || totals.is_text != wants_text) return std::nullopt;
+    }
+  }
+  return values;
+}
+
+// It depends on the split alone, so a replay gives the same rows.
+bool FileScan::is_replaced_by_totals(size_t group, uint64_t begin, uint64_t end) const {
+  return groups_[group].has_totals && begin <= groups_[group].begin && groups_[group].end <= end;
 }
 
 void FileScan::find_directory_values() {
@@ -95,6 +133,11 @@ std::optional<FileScan::Range> FileScan::next_range(uint64_t offset, uint64_t by
   rows::Arena arena;
   for (size_t index = group_at(offset); index < groups_.size(); ++index, arena.clear()) {
     const Group& group = groups_[index];
+    if (offset <= group.begin && group.has_totals) {
+      size_t end = index + 1;
+      while (end < groups_.size() && end - index < most_rows && groups_[end].has_totals) ++end;
+      return Range{group.begin, groups_[end - 1].end, end - index};
+    }
     const auto range_of = [&](const JsonPath& path) {
       return directory_value(path) ? rows::ValueRange() : file_->range_of(index, path, &arena);
     };
@@ -118,7 +161,8 @@ bool FileScan::fetch(Holder holder, uint64_t begin, uint64_t end) {
   release_unused();
   bool is_ready = true;
   for (size_t group = group_at(begin); group < groups_.size() && groups_[group].begin < end; ++group)
-    is_ready &= bytes_->fetch(group, (whole_ ? whole_ : file_)->extents(group));
+    if (!is_replaced_by_totals(group, begin, end))
+      is_ready &= bytes_->fetch(group, (whole_ ? whole_ : file_)->extents(group));
   return is_ready;
 }
 
@@ -132,6 +176,14 @@ void FileScan::release_unused() {
       return holder.second.begin < groups_[group].end && groups_[group].begin < holder.second.end;
     });
   });
+}
+
+void FileScan::read_totals(size_t group) {
+  texts_.clear();
+  totals_ = totals_of(group, &texts_).value();
+  for (size_t i = 0; i < columns_.size(); ++i) columns_[i] = {.values = &totals_[i], .is_constant = true};
+  typed_rows_ = {};
+  block_ = "\n";
 }
 
 StatusOr<size_t> FileScan::read_block(size_t group, uint64_t row, uint64_t rows) {
@@ -159,6 +211,12 @@ Status FileScan::read(const Split& split, SplitReading::Purpose purpose, const S
     const Group& group = groups_[index];
     const uint64_t left = divided_up(std::min(split.end, group.end) - offset, group.stride);
     block_row_ = row_at(offset);
+    if (is_replaced_by_totals(index, offset, split.end)) {
+      read_totals(index);
+      RS_RETURN_IF_ERROR(lines(block_offset_, block_));
+      offset = group.end;
+      continue;
+    }
     const StatusOr<size_t> rows = purpose == SplitReading::Purpose::kCount
                                       ? block_.assign(std::min(left, kReadBytes), '\n').size()
                                       : read_block(index, (offset - group.begin) / group.stride, left);
@@ -191,6 +249,7 @@ const rows::Vector& FileScan::column(const JsonPath& path) const {
 
 // Refusals do not come in the order of the rows, and going back in a file is slow, so a block is read from its start.
 StatusOr<std::string> FileScan::whole_row(size_t row) const {
+  if (typed_rows_.count == 0) return json(row);  // It is a row of totals.
   RS_CHECK(whole_ != nullptr && row < typed_rows_.count, "the job has a quarantine, and the row is in the block");
   if (whole_rows_.empty() || row < first_whole_) {
     whole_rows_.clear();

@@ -24,7 +24,7 @@ class FileScan final : public TypedRows {
     uint64_t begin = 0, end = 0, rows = 0;
   };
   // Returns the next rows from `offset` on that the job may select. They lie in one group, and take about `bytes` as
-  // lines.
+  // lines. A group for which a row of totals stands is not divided, and a range may have several of those.
   std::optional<Range> next_range(uint64_t offset, uint64_t bytes, uint64_t most_rows);
 
   // For a remote file; see SplitReading. A holder has one range at a time.
@@ -46,10 +46,16 @@ class FileScan final : public TypedRows {
  private:
   struct Group {
     uint64_t begin = 0, end = 0, stride = 0, first_row = 0;
+    bool has_totals = false;
   };
   size_t group_at(uint64_t offset) const;
   void find_directory_values();
+  void find_totals();
   const rows::Value* directory_value(const JsonPath& path) const;  // Returns null if there is none.
+  // Returns a value for each path, or nothing unless the footer states all totals that the plan asks for.
+  std::optional<rows::Column> totals_of(size_t group, rows::Arena* arena) const;
+  bool is_replaced_by_totals(size_t group, uint64_t begin, uint64_t end) const;  // Within this range of offsets.
+  void read_totals(size_t group);
   StatusOr<size_t> read_block(size_t group, uint64_t row, uint64_t rows);
   void release_unused();
 
@@ -70,6 +76,7 @@ class FileScan final : public TypedRows {
   std::string block_;
   uint64_t block_offset_ = 0, block_row_ = 0;
   std::vector<rows::Vector> columns_;
+  rows::Column totals_;
   mutable size_t next_column_ = 0;  // Programs ask for their columns in order, so the search starts here.
   rows::Arena texts_;
   ColumnarFile::Rows typed_rows_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "base/check.h"
 #include "base/rules.h"
@@ -43,6 +44,19 @@ void add_readers(const TaskSpec& task, uint32_t fork, ScanPlan* plan) {
       add_reader(output.combine ? output.combine->row_input() : RowInput(), plan);
   }
 }
+
+// A program that reads a column for which it asks for no total needs the rows themselves.
+std::vector<std::optional<FooterColumn>> wanted_totals(const std::vector<JsonPath>& paths) {
+  std::vector<std::optional<FooterColumn>> totals;
+  std::set<std::string> summed;
+  for (const JsonPath& path : paths) {
+    if (path.size() != 1) return {};
+    if (const auto& total = totals.emplace_back(footer_column_named(path[0].name))) summed.insert(total->column);
+  }
+  for (size_t i = 0; i < paths.size(); ++i)
+    if (!totals[i] && !summed.contains(paths[i][0].name)) return {};
+  return totals;
+}
 }  // namespace
 
 bool ScanPlan::may_select(const rows::RangeOfPath& range_of) const {
@@ -64,6 +78,8 @@ ScanPlan plan_scan(const TaskSpec& task, const Graph& graph) {
   }
   plan.has_quarantine = std::ranges::any_of(task.outputs, &OutputSpec::refused) || !task.repairs.empty();
   add_readers(task, 0, &plan);
+  if (graph.rules().reads_footer_totals && plan.paths && plan.programs.size() == 1)
+    plan.totals = wanted_totals(*plan.paths);
   return plan;
 }
 }  // namespace rs::columnar

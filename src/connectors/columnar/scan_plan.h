@@ -8,6 +8,7 @@
 
 #include "engine/graph.h"
 #include "format/data_type.h"
+#include "format/table/footer_columns.h"
 #include "rows/program/pushdown.h"
 
 namespace rs::columnar {
@@ -21,7 +22,9 @@ struct ScanPlan {
   bool has_quarantine = false;
   bool keeps_json_nulls = false;
   std::vector<std::shared_ptr<const void>> lookups = {};  // They keep the indexes that may_select() reads.
-  std::string reading = {};                               // See codecs/container_reading.h.
+  // If a row of totals may stand for a group, this has an element for each path, which is empty for an ordinary one.
+  std::vector<std::optional<FooterColumn>> totals = {};
+  std::string reading = {};  // See codecs/container_reading.h.
 
   bool may_select(const rows::RangeOfPath& range_of) const;
 };

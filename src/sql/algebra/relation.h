@@ -56,6 +56,7 @@ struct Source {
   std::optional<std::vector<std::string>> key = {};  // No two of its rows agree in these columns.
   std::vector<std::string> declared_key = {};  // The PRIMARY KEY of a table without changes=, which nothing enforces.
   bool is_reread = false;                      // It is a finite columnar source, so each use reads its own columns.
+  bool has_footer_totals = false;              // It may give the members of format/table/footer_columns.h.
   double rows = 1;
   TableStatistics statistics = {};
   // It is set for a small CSV or Parquet file. It returns the table of a `lookup` with these options before `on`, or

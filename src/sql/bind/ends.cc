@@ -418,6 +418,8 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
   if (!source.has_changes) source.declared_key = primary_key;
   source.is_reread =
       job.source.is_container() && job.stages.empty() && !source.is_live && !source.has_changes && !job.reads_stdin();
+  source.has_footer_totals =
+      rules.reads_footer_totals && size.may_use_totals && source.is_reread && job.source.codec == &kParquetCodec;
   source.rows = size.rows > 0    ? static_cast<double>(size.rows)
                 : size.bytes > 0 ? static_cast<double>(size.bytes) / kBytesOfUsualRow + 1
                                  : kRowsOfUnknownSource;

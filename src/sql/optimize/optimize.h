@@ -12,10 +12,13 @@ void test_uncounted_pairs(std::vector<RelationPtr>* roots, PlanBuilder* builder)
 // Leaves only what the verbs can do: inner joins, left joins on equalities or of live inputs, and a kTimeWindow right
 // before the kAggregate or kTop that takes it.
 void lower(std::vector<RelationPtr>* roots, PlanBuilder* builder);
+// Lets an aggregate of only count, min and max on a whole Parquet table take the totals that its footers state.
+void read_footer_totals(std::vector<RelationPtr>* roots, PlanBuilder* builder);
 
 inline void optimize(std::vector<RelationPtr>* roots, PlanBuilder* builder) {
   push_filters(roots, builder);
   test_uncounted_pairs(roots, builder);
   lower(roots, builder);
+  read_footer_totals(roots, builder);
 }
 }  // namespace rs::sql
