@@ -5,18 +5,13 @@
 
 #include "base/check.h"
 #include "base/rules.h"
+#include "sql/algebra/comparisons.h"
 #include "sql/algebra/keys.h"
+#include "sql/algebra/running_aggregate.h"
 #include "sql/algebra/time_difference.h"
 
 namespace rs::sql {
 namespace {
-ColumnSet correlated_columns(const Relation& outer, const Relation& inner) {
-  ColumnSet shared;
-  const ColumnSet available = columns_of(outer);
-  std::ranges::set_intersection(available, inner.outer, std::inserter(shared, shared.end()));
-  return shared;
-}
-
 bool depends_on(const Relation& relation, const ColumnSet& columns) {
   return std::ranges::any_of(relation.outer, [&](ColumnId id) { return columns.contains(id); });
 }
@@ -38,9 +33,15 @@ std::optional<Decorrelated> pull_up_conditions(const RelationPtr& inner, const C
                                                PlanBuilder* builder) {
   if (!depends_on(*inner, outer)) return Decorrelated{inner, {}};
   const bool is_filter = inner->kind == Relation::Kind::kFilter;
-  if (!is_filter && (inner->kind != Relation::Kind::kProject || own_values_use(*inner, outer))) return std::nullopt;
+  const bool is_unnest = inner->kind == Relation::Kind::kUnnest && derives_keys(*builder);
+  if (!is_filter && ((inner->kind != Relation::Kind::kProject && !is_unnest) || own_values_use(*inner, outer)))
+    return std::nullopt;
   std::optional<Decorrelated> found = pull_up_conditions(inner->input(), outer, allows_others, builder);
   if (!found) return std::nullopt;
+  if (is_unnest) {
+    found->relation = builder->with_inputs(*inner, {found->relation});
+    return found;
+  }
   if (is_filter) {
     const ColumnSet own = columns_of(*inner);
     ColumnSet both = outer;
@@ -71,12 +72,49 @@ std::optional<Decorrelated> pull_up_conditions(const RelationPtr& inner, const C
   return found;
 }
 
+// Columns from further out count as those of `outer`, so that the subquery does not meet every combination of them with
+// its own rows. That would gain nothing if it needed a domain, and `outer` were not restricted by such columns itself.
+ColumnSet correlated_columns(const Relation& outer, const RelationPtr& inner, PlanBuilder* builder) {
+  ColumnSet shared;
+  const ColumnSet available = columns_of(outer);
+  std::ranges::set_intersection(available, inner->outer, std::inserter(shared, shared.end()));
+  if (shared == inner->outer || !derives_keys(*builder)) return shared;
+  const bool is_aggregate = inner->kind == Relation::Kind::kAggregate;
+  const bool takes_all =
+      !outer.outer.empty() || pull_up_conditions(is_aggregate ? inner->input() : inner, inner->outer, false, builder);
+  return takes_all ? inner->outer : shared;
+}
+
+// Returns the input of an aggregate or a sort, if equalities and one inequality select its rows, and if sorting all of
+// them is likely to cost less than forming the pairs.
+std::optional<RowsInRange> rows_in_range(const RelationPtr& outer, const Relation& consumer, const ColumnSet& columns,
+                                         PlanBuilder* builder) {
+  constexpr double kPairsPerSortedRow = 8;
+  if (!derives_keys(*builder) || !builder->may_wait_for_right(*outer) || !builder->may_wait_for_right(consumer) ||
+      own_values_use(consumer, columns) || !std::ranges::all_of(consumer.calls, has_running_form))
+    return std::nullopt;
+  std::optional<Decorrelated> rows = pull_up_conditions(consumer.input(), columns, true, builder);
+  if (!rows || rows->others.size() != 1) return std::nullopt;
+  const std::optional<Inequality> bound = inequality_of(rows->others[0], columns, columns_of(*rows->relation));
+  if (!bound || !are_alike(bound->left, bound->right)) return std::nullopt;
+  if (!rows->keys.empty() && !(is_safe_operand(bound->left) && is_safe_operand(bound->right))) return std::nullopt;
+  rows->others.clear();
+  const double pairs = builder->join(JoinKind::kInner, outer, rows->relation, rows->conditions(), consumer.at)->rows;
+  const double sorted = rows->relation->rows;
+  if (outer->rows * kPairsPerSortedRow < sorted && pairs <= sorted * kPairsPerSortedRow) return std::nullopt;
+  return RowsInRange{rows->relation, rows->keys, *bound};
+}
+
 // Joins the leaves of a subquery with the distinct values of the outer columns, and makes each operator above them work
 // on each of those values separately.
 class DomainPusher {
  public:
   DomainPusher(const RelationPtr& outer, ColumnSet columns, uint32_t at, PlanBuilder* builder)
-      : builder_(*builder), columns_(std::move(columns)), at_(at), domain_(builder->domain(outer, columns_, at)) {}
+      : builder_(*builder),
+        outer_(outer),
+        columns_(std::move(columns)),
+        at_(at),
+        domain_(builder->domain(outer, columns_, at)) {}
 
   Domain push(const RelationPtr& relation) {
     if (!builder_.failed() && depends_on(*relation, columns_)) {
@@ -116,8 +154,14 @@ class DomainPusher {
                     "compare those columns in WHERE, after the join");
       return push(relation.input());
     }
+    const bool has_one_row = relation.kind == kAggregate && relation.outputs.empty();
+    if (const auto rows = has_one_row ? rows_in_range(outer_, relation, columns_, &builder_) : std::nullopt)
+      return aggregate_range(*rows, relation);
     if (relation.kind == kLimit && relation.input()->kind == kSort) {
       const RelationPtr sort = relation.input();
+      const bool takes_first = relation.limit == 1 && relation.offset == 0;
+      if (const auto rows = takes_first ? rows_in_range(outer_, *sort, columns_, &builder_) : std::nullopt)
+        return first_row_in_range(domain_, *rows, sort->order, sort->at, &builder_);
       relation.order = sort->order;
       relation.inputs = sort->inputs;
     }
@@ -128,9 +172,17 @@ class DomainPusher {
     if (relation.kind == kOver || relation.kind == kLimit)
       for (const auto& [id, value] : columns) relation.partition.push_back(value);
     if (relation.kind == kLimit) return {builder_.slice(relation, relation.offset, relation.limit), columns};
-    const bool has_one_row = relation.kind == kAggregate && relation.outputs.empty();
     if (relation.kind == kProject || relation.kind == kAggregate) columns = copied(columns, &relation.outputs);
     return has_one_row ? with_empty_groups(std::move(relation), columns) : Domain{builder_.make(relation), columns};
+  }
+
+  Domain aggregate_range(const RowsInRange& rows, const Relation& aggregate) {
+    Substitution results;
+    const Domain all = running_aggregate(domain_, rows, aggregate.calls, aggregate.at, &results, &builder_);
+    std::vector<Output> outputs;
+    for (const Call& call : aggregate.calls) outputs.push_back({call.id, result_or_default(call, results.at(call.id))});
+    Substitution columns = copied(all.columns, &outputs);
+    return {builder_.project(all.relation, std::move(outputs)), std::move(columns)};
   }
 
   Domain with_empty_groups(Relation aggregate, const Substitution& keys) {
@@ -176,6 +228,7 @@ class DomainPusher {
   }
 
   PlanBuilder& builder_;
+  const RelationPtr outer_;
   const ColumnSet columns_;
   const uint32_t at_;
   const Domain domain_;
@@ -191,7 +244,7 @@ std::vector<Expr> Decorrelated::conditions() const {
 }
 
 Decorrelated decorrelate(const RelationPtr& outer, const RelationPtr& inner, uint32_t at, PlanBuilder* builder) {
-  const ColumnSet columns = correlated_columns(*outer, *inner);
+  const ColumnSet columns = correlated_columns(*outer, inner, builder);
   if (std::optional<Decorrelated> simple = pull_up_conditions(inner, columns, false, builder))
     return *std::move(simple);
   const Domain pushed = DomainPusher(outer, columns, at, builder).push(inner);
@@ -204,11 +257,14 @@ Decorrelated decorrelate(const RelationPtr& outer, const RelationPtr& inner, uin
 Decorrelated decorrelate_for_semi_join(const RelationPtr& outer, const RelationPtr& inner, uint32_t at,
                                        PlanBuilder* builder) {
   if (builder->may_wait_for_right(*outer) && builder->may_wait_for_right(*inner)) {
-    std::optional<Decorrelated> simple = pull_up_conditions(inner, correlated_columns(*outer, *inner), true, builder);
-    if (simple && (!simple->keys.empty() || simple->others.empty())) return *std::move(simple);
+    std::optional<Decorrelated> simple =
+        pull_up_conditions(inner, correlated_columns(*outer, inner, builder), true, builder);
+    if (simple && (!simple->keys.empty() || simple->others.empty() || derives_keys(*builder)))
+      return *std::move(simple);
   }
   if (outer->is_live && inner->is_live && builder->rules->bounds_live_joins) {  // The verb can then forget its rows.
-    std::optional<Decorrelated> simple = pull_up_conditions(inner, correlated_columns(*outer, *inner), true, builder);
+    std::optional<Decorrelated> simple =
+        pull_up_conditions(inner, correlated_columns(*outer, inner, builder), true, builder);
     if (simple &&
         (builder->settings_at(at).ttl_micros || !time_differences(simple->others, columns_of(*outer)).empty()))
       return *std::move(simple);
@@ -219,8 +275,12 @@ Decorrelated decorrelate_for_semi_join(const RelationPtr& outer, const RelationP
 RelationPtr attach_aggregate(const RelationPtr& outer, const RelationPtr& aggregate, Substitution* results,
                              PlanBuilder* builder) {
   RS_CHECK(aggregate->kind == Relation::Kind::kAggregate && aggregate->outputs.empty(), "it has exactly one row");
-  if (correlated_columns(*outer, *aggregate).empty())
-    return builder->join(JoinKind::kInner, outer, aggregate, {}, aggregate->at);
+  const ColumnSet columns = correlated_columns(*outer, aggregate, builder);
+  if (columns.empty()) return builder->join(JoinKind::kInner, outer, aggregate, {}, aggregate->at);
+  if (rows_in_range(outer, *aggregate, columns, builder)) {
+    const Decorrelated all = decorrelate(outer, aggregate, aggregate->at, builder);
+    return builder->join(JoinKind::kLeft, outer, all.relation, all.conditions(), aggregate->at);
+  }
   // The arguments move into the input, because they may use outer columns too.
   std::vector<Call> calls = aggregate->calls;
   std::vector<Output> arguments, keys;

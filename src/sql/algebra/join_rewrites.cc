@@ -3,22 +3,9 @@
 
 #include "sql/algebra/keys.h"
 #include "sql/algebra/rewrites.h"
+#include "sql/algebra/union_sides.h"
 
 namespace rs::sql {
-namespace {
-// The two inputs of a union that is being built.
-struct UnionSides {
-  std::vector<Output> first, second;
-
-  Expr add(Expr of_first, Expr of_second, PlanBuilder* builder) {
-    const bool is_second = of_first.has_type(TypeKind::kNull);
-    Expr column = builder->define(is_second ? of_second : of_first, is_second ? &second : &first);
-    (is_second ? first : second).push_back({column.column, is_second ? std::move(of_first) : std::move(of_second)});
-    return column;
-  }
-};
-}  // namespace
-
 std::optional<Inequality> inequality_of(const Expr& condition, const ColumnSet& left, const ColumnSet& right) {
   const bool is_less = condition.is_call("<") || condition.is_call("<=");
   if (!is_less && !condition.is_call(">") && !condition.is_call(">=")) return std::nullopt;

@@ -98,7 +98,6 @@ void Binder::filter(const Syntax& condition, const char* clause, Block* block) {
   block->clause = clause;
   std::vector<const Syntax*> terms;
   add_terms(condition, &terms);
-  std::vector<Expr> correlated;
   for (const bool with_subqueries : {false, true}) {
     std::vector<Expr> own;
     for (const Syntax* term : terms) {
@@ -106,11 +105,11 @@ void Binder::filter(const Syntax& condition, const char* clause, Block* block) {
       if (with_subqueries && join_semi(*term, block)) continue;
       Expr bound = regrouped(this->condition(*term, block), *block);
       const bool is_own = block->outer == nullptr || uses_only(bound, columns_of(*block->table.relation));
-      (is_own ? own : correlated).push_back(std::move(bound));
+      (is_own ? own : block->correlated).push_back(std::move(bound));
     }
     block->table.relation = builder_.filter(block->table.relation, std::move(own));
   }
-  block->table.relation = builder_.filter(block->table.relation, std::move(correlated));
+  block->table.relation = builder_.filter(block->table.relation, std::exchange(block->correlated, {}));
 }
 
 void Binder::list_items(Block* block) {

@@ -1,9 +1,11 @@
 // Subqueries in expressions. Each becomes a join with the rows of its block.
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "sql/algebra/comparisons.h"
 #include "sql/algebra/decorrelate.h"
 #include "sql/algebra/keys.h"
 #include "sql/bind/binder.h"
@@ -28,6 +30,17 @@ RelationPtr without_presentation(RelationPtr rows) {
 }
 
 Expr is_positive(Expr count) { return test_expr(">", {std::move(count), integer_expr(0)}); }
+
+// Compares each wanted value with its column. Returns nothing unless the operands of each comparison are alike.
+std::vector<Expr> column_comparisons(const std::string& sign, const std::vector<Expr>& wanted, const Table& rows,
+                                     uint32_t at, PlanBuilder* builder) {
+  std::vector<Expr> tests;
+  for (size_t i = 0; i < wanted.size() && derives_keys(*builder); ++i) {
+    const Expr& test = tests.emplace_back(written_call(sign, {wanted[i], rows.columns[i].value}, at, builder));
+    if (builder->failed() || !test.is_call(sign) || !are_alike(test.arguments[0], test.arguments[1])) return {};
+  }
+  return tests;
+}
 }  // namespace
 
 // `columns` is the number that the subquery must have, or 0 if its columns do not matter.
@@ -49,6 +62,13 @@ Table Binder::subquery(const Syntax& tree, Block* block, size_t columns) {
   return rows;
 }
 
+// A subquery that looks further out is computed for pairs of this block's rows and the enclosing query's. The
+// conditions between those two must therefore come first.
+void Binder::filter_before(const Relation& subquery, Block* block) {
+  if (derives_keys(builder_) && !std::ranges::includes(columns_of(*block->table.relation), subquery.outer))
+    block->table.relation = builder_.filter(block->table.relation, std::exchange(block->correlated, {}));
+}
+
 // A term of WHERE that only asks whether a subquery has a matching row is a semi join, or an anti join.
 bool Binder::join_semi(const Syntax& condition, Block* block) {
   const bool is_negated = calls_function(condition, "not", 1);
@@ -60,6 +80,7 @@ bool Binder::join_semi(const Syntax& condition, Block* block) {
   const std::vector<Expr> wanted = is_exists ? std::vector<Expr>() : row_of(test.arguments[0], block);
   const Table rows = subquery(test.arguments.back(), block, wanted.size());
   if (builder_.failed()) return true;
+  filter_before(*rows.relation, block);
   const Decorrelated all = decorrelate_for_semi_join(block->table.relation, rows.relation, test.at, &builder_);
   std::vector<Expr> conditions = conjuncts_of(comparison("=", wanted, values_of(rows), test.at));
   for (Expr& correlated : all.conditions()) conditions.push_back(std::move(correlated));
@@ -77,8 +98,9 @@ std::vector<Expr> Binder::attach_calls(const RelationPtr& rows, std::vector<Call
   }
   if (builder_.failed()) return results;
   Substitution values;
-  block->table.relation =
-      attach_aggregate(block->table.relation, builder_.aggregate(rows, {}, std::move(calls), at), &values, &builder_);
+  const RelationPtr aggregate = builder_.aggregate(rows, {}, std::move(calls), at);
+  filter_before(*aggregate, block);
+  block->table.relation = attach_aggregate(block->table.relation, aggregate, &values, &builder_);
   for (Expr& result : results) result = substituted(result, values);
   return results;
 }
@@ -112,9 +134,20 @@ Expr Binder::quantified(const std::string& sign, const Syntax& left, const Synta
   const std::vector<Expr> wanted = row_of(left, block);
   const Table table = subquery(rows, block, wanted.size());
   if (builder_.failed()) return {};
+  constexpr size_t kMostMemberColumns = 4;  // Each doubles the work.
+  const bool seeks_equal = sign == (for_all ? "!=" : "="), seeks_unequal = sign == (for_all ? "=" : "!=");
+  const bool has_shortcut =
+      seeks_equal ? wanted.size() > 1 && wanted.size() <= kMostMemberColumns : wanted.size() == 1 || seeks_unequal;
+  std::vector<Expr> tests;
+  if (has_shortcut) tests = column_comparisons(seeks_equal ? "=" : sign, wanted, table, rows.at, &builder_);
   Expr any;
-  if (wanted.size() == 1 && sign == (for_all ? "!=" : "=")) {
+  if (seeks_equal && wanted.size() == 1) {
     any = membership(wanted[0], table, rows.at, block);
+  } else if (seeks_equal && !tests.empty()) {
+    any = row_membership(tests, table.relation, rows.at, block);
+  } else if (!tests.empty()) {
+    for (Expr& test : tests) test = holds_for_extremes(test, for_all, table.relation, rows.at, block);
+    any = any_of(std::move(tests));
   } else {
     Expr test = comparison(sign, wanted, values_of(table), rows.at);
     if (for_all) test = test_expr("not", {std::move(test)});
@@ -144,5 +177,50 @@ Expr Binder::membership(const Expr& wanted, const Table& rows, uint32_t at, Bloc
                             all_of({is_positive(counts[0]), is_unknown}),
                             {},
                             boolean_expr(false)});
+}
+
+// Two rows may be equal if each pair of values is equal or has a null. There is one hash join for each set of columns
+// in which a row of the subquery is null. In each other column, that row is repeated with null in place of its value,
+// so that it also meets a null of the wanted row.
+Expr Binder::row_membership(const std::vector<Expr>& equalities, const RelationPtr& rows, uint32_t at, Block* block) {
+  std::vector<Expr> found;
+  for (size_t nulls = 0; nulls < size_t{1} << equalities.size() && !builder_.failed(); ++nulls) {
+    RelationPtr candidates = rows;
+    std::vector<Expr> conditions;
+    for (size_t i = 0; i < equalities.size(); ++i) {
+      const Expr &wanted = equalities[i].arguments[0], &listed = equalities[i].arguments[1];
+      if ((nulls >> i & 1) != 0) {
+        conditions.push_back(test_expr("is_null", {listed}));
+        continue;
+      }
+      const Expr copy = builder_.unnest(&candidates, numbers_below(2), types::kBigint, at);
+      conditions.push_back(
+          test_expr("=", {null_safe_key(wanted, builder_), null_safe_key(listed, builder_, is_positive(copy))}));
+    }
+    candidates = builder_.filter(candidates, std::move(conditions));
+    found.push_back(is_positive(attach_calls(candidates, {{.function = "count"}}, at, block)[0]));
+  }
+  std::vector<Expr> is_equal = {found.at(0)};
+  for (const Expr& equality : equalities) is_equal.push_back(is_not_null(equality.arguments[0]));
+  return test_expr(
+      "case", {all_of(std::move(is_equal)), boolean_expr(true), any_of(std::move(found)), {}, boolean_expr(false)});
+}
+
+// Tests whether an inequality holds for any row of the subquery, which the least and the greatest value decide.
+Expr Binder::holds_for_extremes(const Expr& test, bool is_negated, const RelationPtr& rows, uint32_t at, Block* block) {
+  const Expr& listed = test.arguments[1];
+  const std::vector<Expr> results = attach_calls(rows,
+                                                 {{.function = "min", .arguments = {listed}},
+                                                  {.function = "max", .arguments = {listed}},
+                                                  {.function = "count", .arguments = {listed}},
+                                                  {.function = "count"}},
+                                                 at, block);
+  std::vector<Expr> tests = {test, test};
+  for (size_t i = 0; i < tests.size(); ++i) {
+    tests[i].arguments[1] = collated_like(listed, results[i]);
+    if (is_negated) tests[i] = test_expr("not", {tests[i]});
+  }
+  tests.push_back(all_of({test_expr("<", {results[2], results[3]}), Expr()}));  // A null leaves the answer open.
+  return all_of({is_positive(results[3]), any_of(std::move(tests))});
 }
 }  // namespace rs::sql

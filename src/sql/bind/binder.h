@@ -81,6 +81,7 @@ class Binder {
     std::map<Expr, size_t> key_places = {};   // The first key with each value.
     std::optional<ColumnSet> ungrouped = {};  // The columns before the aggregate, once there is one.
     std::vector<Expr> window_bounds = {};     // Of a time window in GROUP BY.
+    std::vector<Expr> correlated = {};        // The conditions on an enclosing query that filter() has yet to apply.
     const char* clause = "";                  // For errors.
     bool has_unnest = false;
     mutable NameIndex columns_by_name = {}, items_by_name = {};
@@ -213,6 +214,9 @@ class Binder {
   Expr exists(const Syntax& tree, Block* block);
   Expr quantified(const std::string& sign, const Syntax& left, const Syntax& rows, bool for_all, Block* block);
   Expr membership(const Expr& wanted, const Table& rows, uint32_t at, Block* block);
+  Expr row_membership(const std::vector<Expr>& equalities, const RelationPtr& rows, uint32_t at, Block* block);
+  Expr holds_for_extremes(const Expr& test, bool is_negated, const RelationPtr& rows, uint32_t at, Block* block);
+  void filter_before(const Relation& subquery, Block* block);
 
   // These are defined in bind_grouping.cc and bind_aggregate.cc.
   static std::vector<const Syntax*> calls_in(const Query& query, bool (*wanted)(const Syntax&));

@@ -6,6 +6,7 @@
 #include "sql/algebra/keys.h"
 #include "sql/algebra/time_difference.h"
 #include "sql/optimize/conditions.h"
+#include "sql/optimize/derived_keys.h"
 #include "sql/optimize/event_order.h"
 #include "sql/optimize/optimize.h"
 #include "sql/optimize/range_joins.h"
@@ -137,6 +138,7 @@ class Lowering {
     if (tests_live_matches(relation)) return builder_.make(relation);
     if (builder_.may_wait_for_right(relation) && suits_verb(relation, split))
       return split.others.empty() ? builder_.make(relation) : with_fewer_pairs(builder_.make(relation));
+    if (const RelationPtr tested = join_with_extremes(relation, split, &builder_)) return tested;
     if (!uses_only(all_of(split.others), columns_of(*left))) return join_through_domain(relation);
     return join_on_keys(relation, split);
   }
@@ -229,9 +231,11 @@ class Lowering {
     ColumnSet used = columns_of(all_of(join.conditions));
     for (const ColumnId id : columns_of(*join.inputs[1])) used.erase(id);
     const Domain domain = builder_.domain(left, used, join.at);
+    std::vector<RelationPtr> tables = {join.inputs[1], domain.relation};
+    std::vector<Expr> conditions = conjuncts_of(substituted(all_of(join.conditions), domain.columns));
+    unnest_searched_lists(&tables, &conditions, &builder_);
     const RelationPtr pairs =
-        with_fewer_pairs(builder_.join(JoinKind::kInner, join.inputs[1], domain.relation,
-                                       conjuncts_of(substituted(all_of(join.conditions), domain.columns)), join.at));
+        with_fewer_pairs(builder_.join(JoinKind::kInner, tables[0], tables[1], std::move(conditions), join.at));
     if (join.join == JoinKind::kLeft)
       return builder_.join(JoinKind::kLeft, left, pairs, match_pairs(join, domain.columns), join.at);
     std::vector<Output> keys;

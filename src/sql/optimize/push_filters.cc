@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/rules.h"
 #include "sql/optimize/conditions.h"
+#include "sql/optimize/derived_keys.h"
 #include "sql/optimize/event_order.h"
 #include "sql/optimize/join_order.h"
 #include "sql/optimize/optimize.h"
@@ -342,6 +343,7 @@ class FilterPusher {
     Conditions carried = reorders(join) ? carried_conditions(of_left, own) : Conditions();
     for (Expr& condition : take_within(&carried, columns_of(*join.inputs[1]))) own.push_back(std::move(condition));
     RelationPtr right = push(join.inputs[1], take_within(&own, columns_of(*join.inputs[1])));
+    derive_equalities({left, right}, &own, &builder_);
     return builder_.join(join.join, std::move(left), std::move(right), std::move(own), join.at);
   }
 
@@ -412,7 +414,9 @@ class FilterPusher {
         if (std::optional<Expr> implied = implied_condition(condition, columns)) own.push_back(*std::move(implied));
       table = push(table, std::move(own));
     }
+    derive_equalities(graph.tables, &graph.conditions, &builder_);
     place_semi_joins(&graph, at);
+    unnest_searched_lists(&graph.tables, &graph.conditions, &builder_);
     RelationPtr joined = join_tables(graph.tables, std::move(graph.conditions), at, &builder_);
     std::erase_if(graph.semi_joins, [&](const Relation* semi) {
       if (uses_any(all_of(semi->conditions), graph.postponed_columns)) return false;

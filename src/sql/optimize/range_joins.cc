@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
+#include "sql/algebra/comparisons.h"
 #include "sql/algebra/estimates.h"
 
 namespace rs::sql {
@@ -51,15 +52,6 @@ std::vector<Expr> with_bands(const std::vector<Expr>& conditions, const ColumnSe
   std::vector<Expr> all = conditions;
   for (const Expr& condition : conditions) add_band(condition, left, right, &all);
   return all;
-}
-
-// True for sums and differences of columns whose types are certain.
-bool cannot_fail(const Expr& value) {
-  if (uses_only(value, {})) return true;
-  if (value.is_column()) return value.type.is_final();
-  const bool keeps_type =
-      underlying_column(value) && value.arguments[0].has_type(value.type.kind) && !value.has_type(TypeKind::kDecimal);
-  return (keeps_type || value.is_call("+") || value.is_call("-")) && std::ranges::all_of(value.arguments, cannot_fail);
 }
 
 // True if the condition may keep a row of one input from all pairs, as an equality does.

@@ -4,12 +4,6 @@ A suite runs every example, and fails if one no longer shows its fault. Its entr
 generator makes such cases again. The differences from DuckDB have their own list, test/sql/types/known_differences.toml.
 """
 
-# In these queries, a step gives more rows than a hundred times those of a table. test/sql/random_queries checks that.
-QUADRATIC = {
-    "column_from_two_queries_out": "SELECT count(*) FROM a WHERE EXISTS (SELECT 1 FROM b WHERE b.k = a.k AND "
-                                   "b.n < (SELECT max(c.n) FROM c WHERE c.k = b.k AND c.id < a.id))",
-}
-
 # For each of these inputs and jobs, Spark differs from the embedded engine. `test/spark/run random` checks that.
 ON_SPARK = {
     "escaped_formula": (b"k,t\na,'-x\n", "csv:in header=1 | count t"),
@@ -24,4 +18,4 @@ ON_SPARK = {
 
 
 def avoids(name: str) -> bool:
-    return name in QUADRATIC or name in ON_SPARK
+    return name in ON_SPARK

@@ -6,8 +6,6 @@ from dataclasses import dataclass
 from datetime import date, datetime, timedelta
 from typing import Any
 
-from harness.generators.avoided_cases import avoids
-
 TYPES = {"id": "bigint", "k": "bigint", "n": "bigint", "price": "decimal(10,2)", "word": "varchar", "day": "date",
          "ts": "timestamp", "ok": "boolean"}
 KINDS = {"id": "int", "k": "int", "n": "int", "price": "decimal", "word": "text", "day": "date", "ts": "time", "ok": "bool"}
@@ -126,10 +124,11 @@ class Generator:
 
     def subquery_body(self, outer: list[Column], depth: int) -> tuple[str, list[Column]]:
         table, _, own = self.table()
-        conditions = [self.link(outer, own) if self.rng.random() < 0.8 else self.test(own)]
+        is_linked = self.rng.random() < 0.8
+        conditions = [self.link(outer, own) if is_linked else self.test(own)]
         if depth > 0 and self.rng.random() < 0.3:
-            is_narrow = self.is_large and avoids("column_from_two_queries_out")
-            conditions.append(self.subquery_test(own if is_narrow else own + outer, depth - 1))
+            lacks_equality = self.is_large and not is_linked  # Then it must not depend on the enclosing query at all.
+            conditions.append(self.subquery_test(own if lacks_equality else own + outer, depth - 1))
         return f"FROM {table} WHERE {' AND '.join(conditions)}", own
 
     def subquery_test(self, outer: list[Column], depth: int = 1) -> str:
@@ -220,3 +219,43 @@ class Generator:
             return text, False
         keys = ", ".join(f"{i + 1} {self.pick('', 'DESC', 'NULLS FIRST')}" for i in range(width))
         return f"{text} ORDER BY {keys}{self.pick('', ' LIMIT 5', ' LIMIT 4 OFFSET 2', ' OFFSET 3')}", True
+
+
+class DerivedKeyGenerator(Generator):
+    """Its joins and subqueries have conditions that are no plain equalities, but for which SQL derives keys or ranges."""
+
+    def link(self, left: list[Column], right: list[Column]) -> str:
+        kind = self.kind()
+        first, second = self.rng.sample([left, right], 2)
+        a, b, c = self.column(first, kind), self.column(second, self.alike(kind)), self.value(second, kind, 1)
+        exact = self.pick("int", "int", "decimal", "date")
+        difference = f"{self.column(first, exact)} - {self.column(second, exact)}"
+        bound = f"{a} {self.pick('<', '<=', '>', '>=')} {b}"
+        condition = self.pick(
+            f"{a} IS NOT DISTINCT FROM {self.pick(b, c)}", f"({a} = {b} OR ({b} IS NULL AND {a} IS NULL))",
+            f"{a} IN ({b}, {c}{self.pick('', ', NULL', ', ' + self.literal(kind))})",
+            f"{a} = ANY ([{self.column(second, kind)}, {c}, {c}])", f"{difference} = {self.literal('int')}",
+            f"{self.column(left, 'int')} = {difference} + 1", bound, bound, bound)
+        key = self.pick("int", "text", "bool")
+        keyed = f"{self.column(left, key)} = {self.column(right, key)}"
+        return str(self.pick(condition, condition, f"{keyed} AND {condition}", f"{condition} AND {self.test(left + right)}"))
+
+    def alike(self, kind: str) -> str:
+        """Returns a kind that can be compared with this one."""
+        return str(self.pick(kind, kind, {"int": "decimal", "decimal": "int", "date": "time", "time": "date"}.get(kind, kind)))
+
+    def subquery_test(self, outer: list[Column], depth: int = 1) -> str:
+        body, own = self.subquery_body(outer, depth)
+        kind = self.kind()
+        left, listed = self.value(outer, kind, 1), self.value(own, self.alike(kind), 1)
+        sign = self.pick("<", "<=", ">", ">=", "<>", "=")
+        return str(self.pick(f"{left} {sign} {self.pick('ANY', 'ALL')} (SELECT {listed} {body})",
+                             f"{left} {sign} (SELECT {self.pick('min', 'max')}({listed}) {body})",
+                             f"{self.pick('', 'NOT ')}EXISTS (SELECT 1 {body})"))
+
+    def select(self) -> tuple[int, str]:
+        if self.rng.random() < 0.4:
+            body, columns = self.rows()
+            return 2, f"SELECT {columns[0].text} AS c0, {columns[-8].text} AS c1 {body}"
+        table, _, columns = self.table()
+        return 2, f"SELECT {columns[0].text} AS c0, {self.scalar_subquery(columns)} AS c1 FROM {table}"
