@@ -134,14 +134,17 @@ Boxes stage_boxes(const Plan& plan, uint32_t input, uint32_t branch, Boxes boxes
   using Link = StageSpec::Link;
   for (const PlannedStage& stage : plan.stages) {
     if (stage.input != input || stage.branch != branch || is_untyped_tee(plan, stage)) continue;
-    if (!stage.chained) boxes.text += stage.shuffled ? "└─ shuffle by key\n" : "└─ in order\n";
+    const char* const shuffle = stage.is_in_circuit ? "└─ changes\n" : "└─ shuffle by key\n";
+    if (!stage.chained) boxes.text += stage.shuffled ? shuffle : "└─ in order\n";
     boxes.ordered &= !stage.shuffled;
     if (stage.link == Link::kJoin || stage.link == Link::kUnion) {
       const Boxes second = further_boxes(plan, stage.other_input, stage.other_branch);
-      boxes.text += indented(second.text + (stage.link == Link::kJoin ? "└─ shuffle by key\n" : "└─ union\n"));
+      boxes.text += indented(second.text + (stage.link == Link::kJoin ? shuffle : "└─ union\n"));
       boxes.ordered &= second.ordered;
     }
-    if (!stage.chained) boxes.text += open_box(stage.tasks, stage.durable ? ", log and commit" : "");
+    if (stage.is_in_circuit) boxes.text += "┌ in the circuit, which is one task with one log\n";
+    if (!stage.chained && !stage.is_in_circuit)
+      boxes.text += open_box(stage.tasks, stage.durable ? ", log and commit" : "");
     boxes.text += stage_rows(stage);
     if (!stage.id.empty()) boxes.text += edge_rows(std::exchange(boxes.edge, stage.output), stage.output);
     if (stage.link == Link::kTee) boxes.text += indented(branch_text(plan, stage, boxes));
@@ -171,6 +174,7 @@ std::string plan_json(const Plan& plan) {
     object.text("text", stage.text).text("kind", stage.kind).number("tasks", stage.tasks);
     object.boolean("chained", stage.chained).boolean("shuffled", stage.shuffled).boolean("durable", stage.durable);
     object.text("note", stage.note);
+    if (stage.is_in_circuit) object.boolean("circuit", true);
     if (!stage.time.empty()) object.text("time", absl::StrJoin(stage.time, "; "));
     if (stage.input != 0) object.number("input", stage.input);
     if (stage.branch != 0) object.number("branch", stage.branch);

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "engine/circuit/members.h"
 #include "engine/errors/added_quarantine.h"
 #include "engine/graph_check.h"
 #include "engine/task/repair.h"
@@ -84,9 +85,11 @@ Status can_change(const SubmittedJob& job, const Shape& shape, std::optional<uin
   if (tasks == 0 || tasks > kMostTasks)
     return refused_rescale(absl::StrCat("a stage must have 1 to ", kMostTasks, " tasks"),
                            "specify a number in that range");
-  if (std::ranges::any_of(job.processes, [&](const auto& process) { return is_shared_process(job.graph, process); }))
-    return refused_rescale("the stages of a job with views share processes, and cannot be rescaled",
-                           "in a job of verbs, write the number of tasks before a stage in an update, as in 4x stats");
+  if (has_circuit(job.graph) ||
+      std::ranges::any_of(job.processes, [&](const auto& process) { return is_shared_process(job.graph, process); }))
+    return refused_rescale(
+        "the stages of a job with views share processes, and cannot be rescaled",
+        "update it with SET parallelism = 4 in its script, or with a number before a verb, as in 4x stats");
   if (!group) return refused_rescale("the job has no such stage", kUnchainHint);
   return check_rescalable(job.graph, job.graph.tasks[shape.groups[*group].first]);
 }
@@ -168,6 +171,14 @@ std::vector<uint32_t> group_sizes(const Graph& graph) {
   return sizes;
 }
 
+void set_former_layout(const Graph& before, SubmittedJob* job) {
+  job->former = group_sizes(before);
+  job->former_circuits.clear();
+  if (!has_circuit(before)) return;
+  for (const TaskId first : group_starts(before))
+    job->former_circuits.push_back(before.tasks[first.value].circuit.value_or(TaskId(0)).value);
+}
+
 Status check_rescalable(const Graph& graph, const TaskSpec& task) {
   if (task.kind == TaskKind::kSource) return check_sources_rescalable(graph, task);
   if (task.kind == TaskKind::kSink) return refused_rescale("the task that orders the output cannot be rescaled");
@@ -189,7 +200,7 @@ StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint3
   if (sinks.host == *changed && sinks.size == 1 && tasks > 1 && !job.classic && !output.ends_with('/'))
     sinks.host = last;
   SubmittedJob next = job;
-  next.former = group_sizes(job.graph);
+  set_former_layout(job.graph, &next);
   next.origins.clear();
   next.removed_sinks.clear();
   next.filled.clear();
@@ -286,6 +297,12 @@ FormerStage former_stage(const SubmittedJob& job, TaskId task, Epoch begins_behi
     former.fill = TaskId(first_former_id(job, job.first_fill + static_cast<uint32_t>(filled - job.filled.begin())));
   if (origin == kNewGroup) return former;
   const uint32_t first = first_former_id(job, origin);
+  const auto offset = static_cast<uint32_t>(job.graph.tasks.size());
+  if (origin < job.former_circuits.size() && job.former_circuits[origin] != 0) {
+    former.logs = {TaskId(offset + job.former_circuits[origin])};
+    former.member = TaskId(first - offset);
+    return former;
+  }
   for (uint32_t i = 0; i < job.former[origin]; ++i) former.logs.emplace_back(first + i);
   return former;
 }

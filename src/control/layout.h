@@ -16,6 +16,9 @@ namespace rs {
 // Of the groups of tasks that do the same (begins_group), in their order.
 std::vector<uint32_t> group_sizes(const Graph& graph);
 
+// Makes `before` the layout before that of *job: it sets SubmittedJob::former and former_circuits.
+void set_former_layout(const Graph& before, SubmittedJob* job);
+
 // Fails with kBadParallel if the size of this task's stage cannot change.
 Status check_rescalable(const Graph& graph, const TaskSpec& task);
 

@@ -1,6 +1,7 @@
 #include "control/submitted_job.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -90,6 +91,7 @@ void copy_fields(Copier& copier, SubmittedJob& job, stored::Job& message) {
   RS_COPY_VALUE(job.snapshots.keep, snapshot_keep);
   RS_COPY_VALUES(job.filled, filled);
   RS_COPY_VALUE(job.first_fill, first_fill);
+  RS_COPY_VALUES(job.former_circuits, former_circuits);
 }
 
 namespace {
@@ -125,6 +127,8 @@ bool is_whole(const SubmittedJob& job) {
   const size_t groups = group_sizes(job.graph).size();
   if (!job.filled.empty() && (job.first_fill + job.filled.size() > job.former.size() || job.filled.back() >= groups))
     return false;
+  const uint32_t former_tasks = std::accumulate(job.former.begin(), job.former.end(), 0U);
+  if (std::ranges::any_of(job.former_circuits, [&](uint32_t task) { return task >= former_tasks; })) return false;
   if (job.origins.empty()) return job.former.empty() || (has_tasks && job.former.size() == groups);
   const auto is_known = [&](uint32_t origin) { return origin == kNewGroup || origin < job.former.size(); };
   return has_tasks && job.origins.size() == groups && job.origins[0] == 0 && std::ranges::all_of(job.origins, is_known);

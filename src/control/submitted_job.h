@@ -102,6 +102,8 @@ struct SubmittedJob {
   // one task. The first of them is former[first_fill].
   std::vector<uint32_t> filled = {};
   uint32_t first_fill = 0;
+  // For each group of the layout before: the id that the task of its circuit had, or zero. Empty: there was no circuit.
+  std::vector<uint32_t> former_circuits = {};
 };
 constexpr uint32_t kNewGroup = UINT32_MAX;
 constexpr TaskId kFirstFillLog{1U << 24};  // What the process that does a fill calls the first log that it writes.

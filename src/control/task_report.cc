@@ -92,11 +92,6 @@ void add_work(const TaskCounters& counters, bool is_first, int64_t wall_ns, Proc
     work.tuples_out = since_start(counters.tuples_out, counters.written_before);
     work.bytes_out = work.bytes_in;
   }
-  work.busy_ns += counters.busy_ns.get();
-  work.blocked_ns += counters.blocked_ns.get();
-  work.retries += counters.retries.get();
-  work.spilled_bytes += counters.spilled_bytes.get();
-  work.quarantined_rows += counters.quarantined_rows.get();
   // The last task decides, because an epoch has passed the process only when its sink has committed it.
   work.commits = counters.commits.commits.get();
   work.commit_ns = counters.commits.commit_ns.get();
@@ -142,6 +137,16 @@ void add_counters(TaskId task, const TaskCounters& counters, int64_t now_ns, int
   RS_CHECK(report->metrics.has_value(), "the report comes from describe_process()");
   report->metrics->at_ns = now_ns;
   add_work(counters, report->tasks.empty(), wall_ns, &*report->metrics);
+  add_member_counters(task, counters, now_ns, report);
+}
+
+void add_member_counters(TaskId task, const TaskCounters& counters, int64_t now_ns, ProcessReport* report) {
+  WorkCounts& work = report->metrics.value().work;
+  work.busy_ns += counters.busy_ns.get();
+  work.blocked_ns += counters.blocked_ns.get();
+  work.retries += counters.retries.get();
+  work.spilled_bytes += counters.spilled_bytes.get();
+  work.quarantined_rows += counters.quarantined_rows.get();
   report->missing_numbers += counters.missing_numbers.get();
   report->time.add(counters.time.get());
   report->lag_bytes += counters.lag_bytes.get();

@@ -13,4 +13,6 @@ ProcessReport describe_process(const SubmittedJob& job, ProcessId process);
 
 // Adds the counters of one task to a result of describe_process(). Call it for each task of the process, in order.
 void add_counters(TaskId task, const TaskCounters& counters, int64_t now_ns, int64_t wall_ns, ProcessReport* report);
+// The same for a further member of the circuit whose task was added last. That task has counted the commits.
+void add_member_counters(TaskId task, const TaskCounters& counters, int64_t now_ns, ProcessReport* report);
 }  // namespace rs

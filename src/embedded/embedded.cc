@@ -9,6 +9,7 @@
 #include "base/rules.h"
 #include "embedded/late_row_file.h"
 #include "embedded/sole_path.h"
+#include "engine/circuit/members.h"
 #include "engine/program/program_error.h"
 #include "engine/spill/budget.h"
 #include "engine/task/key_filter.h"
@@ -65,15 +66,19 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
   void make_tasks(TaskWorld world, const ScratchOptions& scratch, Incarnation self, io::Runner* runner) {
     runner_ = world.runner = runner;
     state_bytes = scratch.state_bytes;
-    tasks_.resize(graph_->tasks.size());
+    by_id_.resize(graph_->tasks.size());
     const auto wake_sources = [this] {
-      for (const TaskId source : graph_->sources) runner_->wake(tasks_[source.value].get());
+      for (const TaskId source : graph_->sources) runner_->wake(&task(source));
     };
     const bool may_log_filters = graph_->rules().logs_key_filters && !has_endless_input(*graph_);
     if (graph_->inputs() > 1 && (!job_->world_.is_replayable || may_log_filters))
       world.key_filters = &key_filters_.emplace(*graph_, wake_sources);
-    for (uint32_t t = 0; t < tasks_.size(); ++t) {
-      auto woken = [this, t] { runner_->wake(tasks_[t].get()); };
+    std::map<TaskId, MemberWorld> members;
+    for (uint32_t t = 0; t < by_id_.size(); ++t)
+      members[TaskId(t)].scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch)).get();
+    for (const TaskId id : running_tasks(*graph_)) {
+      const uint32_t t = id.value;
+      auto woken = [this, t] { runner_->wake(by_id_[t]); };
       TaskWorld own = world;
       if (io::Clock* const clock = job_->world_.source_clock) {
         own.rests = false;
@@ -85,8 +90,10 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
       if (const auto& devices = job_->world_.devices;
           sink && !sink->refused && !sink->path.empty() && devices.contains(sink->branch_id))
         own.stream_out = devices.at(sink->branch_id);
-      own.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch)).get();
-      tasks_[t] = make_task(*graph_, TaskId(t), self, own, woken);
+      own.scratch = members.at(id).scratch;
+      if (graph_->tasks[t].circuit) own.members = members;
+      tasks_.push_back(make_task(*graph_, id, self, own, woken));
+      for (const TaskId member : members_of(*graph_, id)) by_id_[member.value] = tasks_.back().get();
     }
   }
   void start() {
@@ -99,8 +106,8 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
     // A sink writes each epoch in one step, and then acknowledges it.
     if (result != nullptr && std::holds_alternative<Ack>(message.body) && writes_result(message.from))
       result->end_epoch();
-    tasks_[to.value]->post(std::move(message));
-    runner_->wake(tasks_[to.value].get());
+    task(to).post(std::move(message));
+    runner_->wake(&task(to));
   }
   void tell(TaskId to, Body body) {
     send(to, Incarnation(0), Message{kPacerLink, 0, to, Incarnation(0), std::move(body)});
@@ -111,7 +118,7 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
 
   void task_finished(TaskId task) override { put({JobEvent::Kind::kFinished, index_, task, {}}); }
   void task_drained(TaskId task) override {
-    const bool ends = tasks_[task.value]->outbox().final_epoch().value > 0;
+    const bool ends = by_id_[task.value]->outbox().final_epoch().value > 0;
     if (!ends || !job_->world_.drains) put({JobEvent::Kind::kDrained, index_, task, {}});
   }
   void task_noted(TaskId task, const std::string& text) override {
@@ -123,7 +130,21 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
   void task_failed(TaskId task, Status why) override { put({JobEvent::Kind::kFailed, index_, task, std::move(why)}); }
 
   const Graph& graph() const { return *graph_; }
+  // The members of a circuit are one of these tasks, but have their own ids and counters.
   const std::vector<std::unique_ptr<Task>>& tasks() const { return tasks_; }
+  Task& task(TaskId id) const { return *by_id_[id.value]; }
+  struct Counted {
+    TaskId id;
+    const TaskSpec& spec;
+    const TaskCounters& counters;
+  };
+  std::vector<Counted> counted() const {
+    std::vector<Counted> all;
+    all.reserve(by_id_.size());
+    for (uint32_t t = 0; t < by_id_.size(); ++t)
+      all.push_back({TaskId(t), graph_->tasks[t], by_id_[t]->counters_of(TaskId(t))});
+    return all;
+  }
   bool has_kept_late_rows() const { return !late_rows_ || late_rows_->failure().ok(); }
   JobConnectors connectors;
   std::set<TaskId> finished;
@@ -149,6 +170,7 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
   std::optional<KeyFilters> key_filters_;
   std::vector<std::unique_ptr<Scratch>> scratches_;  // They outlive the tasks.
   std::vector<std::unique_ptr<Task>> tasks_;
+  std::vector<Task*> by_id_;
 };
 
 EmbeddedJob::EmbeddedJob(JobPlan plan, const EmbeddedWorld& world, const RunOptions& options, const RunWatch& watch)
@@ -199,7 +221,7 @@ Status EmbeddedJob::start() {
   if (result_) segments_.back()->result = &*result_;
   segments_.back()->output = output_.get();
   const TaskId pacer = segments_[0]->graph().sources[0];  // It must hear of a drain before it can take anything in.
-  if (world_.drains) segments_[0]->tasks()[pacer.value]->post({kPacerLink, 0, pacer, Incarnation(0), Drain{}});
+  if (world_.drains) segments_[0]->task(pacer).post({kPacerLink, 0, pacer, Incarnation(0), Drain{}});
   for (const auto& task : segments_.back()->tasks())
     if (world_.drains && delivers_later(segments_.back()->graph().tasks[task->id().value]))
       task->post({kPacerLink, 0, task->id(), Incarnation(0), Drain{}});
@@ -243,7 +265,7 @@ void EmbeddedJob::take(const JobEvent& event) {
   if (segment.ended) return;
   switch (event.kind) {
     case JobEvent::Kind::kFinished: {
-      segment.finished.insert(event.task);
+      for (const TaskId member : members_of(segment.graph(), event.task)) segment.finished.insert(member);
       const auto& sink = segment.graph().tasks[event.task.value].sink;
       if (sink && !sink->refused && event.segment < programs_.size()) programs_[event.segment]->close_input();
       if (all_finished()) finish();
@@ -363,7 +385,7 @@ void EmbeddedJob::finish() {
 
 bool EmbeddedJob::all_finished() const {
   return std::all_of(segments_.begin(), segments_.end(), [](const auto& segment) {
-    return segment->ended || segment->finished.size() == segment->tasks().size();
+    return segment->ended || segment->finished.size() == segment->graph().tasks.size();
   });
 }
 
@@ -384,7 +406,7 @@ void EmbeddedJob::show_tasks() const {
       .job = world_.job, .input_bytes = known_input_bytes(plan_.segments[0]), .output = output_, .is_last = stopping_};
   for (size_t i = 0; i < segments_.size(); ++i) {
     RunView::Segment segment{.graph = &segments_[i]->graph(), .finished = &segments_[i]->finished};
-    for (const auto& task : segments_[i]->tasks()) segment.counters.push_back(&task->counters());
+    for (const Segment::Counted& task : segments_[i]->counted()) segment.counters.push_back(&task.counters);
     if (i < plan_.programs.size()) segment.program = plan_.programs[i].stage;
     view.segments.push_back(std::move(segment));
   }
@@ -411,7 +433,7 @@ bool EmbeddedJob::has_settled() const {
   RS_CHECK(segments_.size() == 1, "a job with a state has no program that is one process");
   const Segment& segment = *segments_[0];
   const auto& tasks = segment.tasks();
-  const uint64_t last = tasks[segment.graph().sources[0].value]->counters().settled.get();
+  const uint64_t last = segment.task(segment.graph().sources[0]).counters().settled.get();
   return std::all_of(tasks.begin(), tasks.end(), [&](const auto& task) {  // a source may have ended earlier (E18)
     return segment.finished.contains(task->id()) || task->counters().settled.get() >= last;
   });
@@ -453,14 +475,13 @@ void EmbeddedJob::check_memory() {
   uint64_t bytes = 0, most = 0;
   std::string greatest;
   for (const auto& segment : segments_) {
-    for (const auto& task : segment->tasks()) {
-      const TaskSpec& spec = segment->graph().tasks[task->id().value];
-      const uint64_t held = task->counters().state_bytes.get();
+    for (const auto& [id, spec, counters] : segment->counted()) {
+      const uint64_t held = counters.state_bytes.get();
       if (spec.in.empty() || (spec.fold && held <= segment->state_bytes + kStateSlackBytes)) continue;
       bytes += held;
       if (held <= most) continue;
       most = held;
-      const uint64_t keys = task->counters().state_keys.get();
+      const uint64_t keys = counters.state_keys.get();
       greatest =
           absl::StrCat(spec.name, " holds ", keys > 0 ? absl::StrCat(keys, " keys") : absl::StrCat(held >> 20, " MiB"));
     }
@@ -527,9 +548,7 @@ std::vector<TaskProfile> EmbeddedJob::profile(double seconds) const {
   std::vector<TaskProfile> profile;
   size_t program = 0;  // the last one: what stands beside it says what went in and came out
   for (size_t i = 0; i < segments_.size(); ++i) {
-    const Graph& graph = segments_[i]->graph();
-    for (const auto& task : segments_[i]->tasks()) {
-      const TaskSpec& spec = graph.tasks[task->id().value];
+    for (const auto& [id, spec, counters] : segments_[i]->counted()) {
       if (begins_group(spec)) {
         std::string name = spec.name.substr(0, spec.name.size() - 2);
         if (i > 0 && spec.kind == TaskKind::kSource) name = "from " + plan_.programs[i - 1].argv[0];
@@ -539,11 +558,11 @@ std::vector<TaskProfile> EmbeddedJob::profile(double seconds) const {
       RS_CHECK(!profile.empty(), "the first task of a group has number 0");
       TaskProfile& group = profile.back();
       ++group.tasks;
-      group.tuples_in += task->counters().tuples_in.get() - task->counters().tuples_before.get();
-      group.tuples_out += task->counters().tuples_out.get() - task->counters().written_before.get();
-      group.bytes_in += task->counters().bytes_in.get() - task->counters().bytes_before.get();
-      group.busy_s += static_cast<double>(task->counters().busy_ns.get()) * 1e-9;
-      group.blocked_s += static_cast<double>(task->counters().blocked_ns.get()) * 1e-9;
+      group.tuples_in += counters.tuples_in.get() - counters.tuples_before.get();
+      group.tuples_out += counters.tuples_out.get() - counters.written_before.get();
+      group.bytes_in += counters.bytes_in.get() - counters.bytes_before.get();
+      group.busy_s += static_cast<double>(counters.busy_ns.get()) * 1e-9;
+      group.blocked_s += static_cast<double>(counters.blocked_ns.get()) * 1e-9;
       group.idle_s = std::max(0.0, group.tasks * seconds - group.busy_s - group.blocked_s);
     }
     if (i > 0) profile[program].tuples_out = profile[program + 1].tuples_in;
@@ -576,16 +595,14 @@ StatusOr<RunReport> EmbeddedJob::report() const {
   }
   for (const auto& program : programs_) report.spilled_bytes += program->spilled();
   for (const auto& segment : segments_) {
-    for (const auto& task : segment->tasks()) {
-      report.duplicates_rejected += task->counters().duplicates_rejected.get();
-      report.spilled_bytes += task->counters().spilled_bytes.get();
-      report.missing_numbers += task->counters().missing_numbers.get();
-      report.retries += task->counters().retries.get();
-      const TaskSpec& spec = segment->graph().tasks[task->id().value];
-      if (spec.sink && !spec.sink->refused)
-        report.sink_tuples[spec.sink->branch_id] = task->counters().tuples_out.get();
+    for (const auto& [id, spec, counters] : segment->counted()) {
+      report.duplicates_rejected += counters.duplicates_rejected.get();
+      report.spilled_bytes += counters.spilled_bytes.get();
+      report.missing_numbers += counters.missing_numbers.get();
+      report.retries += counters.retries.get();
+      if (spec.sink && !spec.sink->refused) report.sink_tuples[spec.sink->branch_id] = counters.tuples_out.get();
       if (spec.kind == TaskKind::kSink && spec.sink->refused) {
-        const uint64_t refused = task->counters().tuples_out.get();
+        const uint64_t refused = counters.tuples_out.get();
         if (refused > 0 && report.time.late_rows > 0 && segment->has_kept_late_rows())
           report.late_rows_file = spec.sink->path;
         if (refused > 0) report.quarantine_files.push_back(spec.sink->path);
@@ -594,8 +611,7 @@ StatusOr<RunReport> EmbeddedJob::report() const {
           warnings.push_back(
               absl::StrCat(refused, " rejected lines were not quarantined: the next stage closed its input"));
       }
-      if (task->counters().unread.get() > 0)
-        warnings.push_back(left_unread(*segment->graph().tasks[task->id().value].program));
+      if (counters.unread.get() > 0) warnings.push_back(left_unread(spec.program.value()));
     }
   }
   report.quarantined -= std::min(report.quarantined, report.time.kept_late_rows);

@@ -6,11 +6,13 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "engine/circuit/members.h"
 #include "engine/errors/added_quarantine.h"
 #include "engine/framed/operator_work.h"
-#include "engine/log/former_state.h"
+#include "engine/log/circuit_log.h"
 #include "engine/log/task_log.h"
-#include "engine/task/durable_task.h"
+#include "engine/task/fold_work.h"
+#include "engine/time/stage_time.h"
 #include "io/real/real.h"
 #include "lifecycle/fill.h"
 
@@ -44,14 +46,20 @@ class LayoutWriter {
         journal_(*journal),
         last_(last),
         old_logs_(journal, move.layout, move.before),
-        new_logs_(journal, next, move.now) {}
+        new_logs_(journal, next, move.now),
+        circuits_(journal, reader(), [] {}) {}
 
   Status stage(const std::vector<TaskId>& before, const std::vector<TaskId>& now, uint32_t group) {
-    FormerStage former{.last = last_, .tasks = static_cast<uint32_t>(now.size())};
+    FormerStage former = stage_with_logs(move_.before, before, last_);
+    former.tasks = static_cast<uint32_t>(now.size());
     if (const auto filled = std::ranges::find(move_.filled, group); filled != move_.filled.end())
       former.fill = old_logs_.in_journal(TaskId(
           static_cast<uint32_t>(move_.before.tasks.size() + static_cast<size_t>(filled - move_.filled.begin()))));
-    for (const TaskId task : before) former.logs.push_back(old_logs_.in_journal(task));
+    for (TaskId& log : former.logs) log = old_logs_.in_journal(log);
+    if (const std::optional<TaskId> last = move_.now.tasks[now[0].value].circuit) {
+      members_[now[0]] = former;
+      return now[0] == *last ? circuit(*last) : Ok();
+    }
     for (; former.number < now.size(); ++former.number) RS_RETURN_IF_ERROR(task(former, now[former.number]));
     return Ok();
   }
@@ -81,26 +89,51 @@ class LayoutWriter {
     AggregateState* const state = work ? work->state() : program_state.get();
     StageTime time(move_.now, spec);
     if (state != nullptr || time.has_clock()) {
-      FormerState former_state(former, &journal_, reader(), [] {});
-      Status folded;
-      do folded = former_state.fold_into(state);
-      while (absl::IsUnavailable(folded));  // the journal's logs are read: there is more of them
-      RS_RETURN_IF_ERROR(folded);
-      RS_RETURN_IF_ERROR(time.inherit(former_state.times()));
+      RS_ASSIGN_OR_RETURN(times, load(former, state));
+      RS_RETURN_IF_ERROR(time.inherit(times));
     }
     return write(id, [&](SectionWriter* writer) {
       writer->snapshot_begin();
-      if (state != nullptr) RS_RETURN_IF_ERROR(write_groups(state, writer));
+      if (state != nullptr) RS_RETURN_IF_ERROR(write_groups(state, std::nullopt, writer));
       writer->snapshot(
           {.epoch = last_, .incarnation = move_.writer, .inbox = {.last = last_}, .time = time.for_snapshot()});
       return Ok();
     });
   }
 
+  // Only one member's state is in memory at a time.
+  Status circuit(TaskId id) {
+    return write(id, [&](SectionWriter* writer) -> Status {
+      writer->snapshot_begin();
+      for (const TaskId member : members_of(move_.now, id)) {
+        const TaskSpec& spec = move_.now.tasks[member.value];
+        if (!spec.fold) continue;
+        Chain unused(std::span<const OperatorSpecPtr>(), nullptr);
+        const auto work = make_fold_work(spec, &unused, move_.scratch);
+        RS_RETURN_IF_ERROR(load(members_.at(member), work->state()).status());
+        RS_RETURN_IF_ERROR(write_groups(work->state(), member, writer));
+      }
+      const std::optional<TimeRecord> time = StageTime(move_.now, task_of_circuit(move_.now, id)).for_snapshot();
+      writer->snapshot({.epoch = last_, .incarnation = move_.writer, .inbox = {.last = last_}, .time = time});
+      return Ok();
+    });
+  }
+
+  StatusOr<std::vector<FormerTime>> load(const FormerStage& former, AggregateState* state) {
+    FormerState former_state(
+        former, &journal_, reader(), [] {}, nullptr, &circuits_);
+    Status folded;
+    do folded = former_state.fold_into(state);
+    while (absl::IsUnavailable(folded));  // The journal's logs are open, so this only means that more is to be read.
+    RS_RETURN_IF_ERROR(folded);
+    return former_state.times();
+  }
+
   // This thread does the journal's work itself whenever it gets ahead, so that the records do not pile up.
-  Status write_groups(AggregateState* state, SectionWriter* writer) {
+  Status write_groups(AggregateState* state, std::optional<TaskId> member, SectionWriter* writer) {
+    const auto put = [writer](KeyGroup group, std::string_view payload) { writer->group(group, payload); };
     for (uint64_t bytes = 0;;) {
-      RS_ASSIGN_OR_RETURN(done, put_groups(state, writer, &bytes));
+      RS_ASSIGN_OR_RETURN(done, member ? member_snapshot_step(*member, state, put) : put_groups(state, writer, &bytes));
       while (writer->is_congested(kPendingBytes) && journal_.status().ok()) journal_.step();
       if (done || !journal_.status().ok()) return journal_.status();
     }
@@ -132,6 +165,8 @@ class LayoutWriter {
   const Epoch last_;
   uint64_t readers_ = 0;
   LayoutLogs old_logs_, new_logs_;
+  CircuitLogs circuits_;
+  std::map<TaskId, FormerStage> members_;  // Those of the circuits whose last operator has not come yet.
 };
 }  // namespace
 
@@ -218,7 +253,7 @@ StatusOr<uint32_t> write_next_layout(LayoutMove move, Journal* journal) {
     const TaskKind kind = move.now.tasks[now[group][0].value].kind;
     if (kind == TaskKind::kDurable)
       RS_RETURN_IF_ERROR(writer.stage(origin ? before[*origin] : std::vector<TaskId>(), now[group], group));
-    if (kind != TaskKind::kSink) continue;
+    if (kind != TaskKind::kSink || !has_own_log(move.now, now[group][0])) continue;
     RS_RETURN_IF_ERROR(writer.sink(origin ? std::optional(before[*origin][0]) : std::nullopt, now[group][0]));
   }
   return next;

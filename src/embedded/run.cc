@@ -333,9 +333,11 @@ class EmbeddedRun {
     RS_ASSIGN_OR_RETURN(finished, read_finished_record(options_.state.value(), directory_.get()));
     finished_ = finished;
     const bool is_stream = inputs_.reads_pipe();
-    const bool rescales = !is_stream && has_other_parallelism(recorded, now);
-    // The plan names places in the script, so it follows a script that was only reworded, if it can.
     const auto stored_plan = decode_plan(record_.plan).value_or(StoredPlan());
+    const bool has_other_setting = stored_plan.definition && now == recorded &&
+                                   script_parallelism(*stored_plan.definition) != script_parallelism(site_.job);
+    const bool rescales = !is_stream && (has_other_setting || has_other_parallelism(recorded, now));
+    // The plan names places in the script, so it follows a script that was only reworded, if it can.
     const bool rewords =
         stored_plan.definition && !is_stream && !finished_ && !has_same_scripts(*stored_plan.definition, site_.job);
     const Graph& stored = stored_plan.graph;
@@ -435,6 +437,7 @@ class EmbeddedRun {
     PlanOptions options = plan_options(next.job);
     options.max_line_bytes = options_.max_line_bytes;
     options.gates = updates_ ? Gates::kAll : gates_to_keep(plan_.segments[0]);
+    if (updates_ && serves_views(plan_.segments[0])) options.has_circuit = true;
     RS_ASSIGN_OR_RETURN(update,
                         plan_update({recorded, plan_.segments[0], fixed_.stages}, std::move(next), change, options));
     std::ranges::copy(inputs_.respelled(), std::back_inserter(update.change.lines));

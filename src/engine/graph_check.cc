@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/rules.h"
+#include "engine/circuit/members.h"
 
 namespace rs {
 namespace {
@@ -65,6 +66,7 @@ bool is_sound(const Graph& graph) {
     if (channel.from.value >= graph.tasks.size() || channel.to.value >= graph.tasks.size()) return false;
   for (uint32_t task = 0; task < graph.tasks.size(); ++task)
     if (!is_sound(graph, task)) return false;
+  if (!are_circuits_sound(graph)) return false;
   const uint64_t sources = static_cast<uint64_t>(std::count_if(
       graph.tasks.begin(), graph.tasks.end(), [](const TaskSpec& task) { return task.kind == TaskKind::kSource; }));
   return sources == graph.sources.size() && graph.policy.split_bytes > 0 && graph.policy.combine_splits > 0;

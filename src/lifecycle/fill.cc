@@ -6,9 +6,10 @@
 #include <map>
 
 #include "base/variants.h"
-#include "engine/log/former_state.h"
+#include "engine/log/circuit_log.h"
+#include "engine/log/task_log.h"
 #include "engine/source/input_slots.h"
-#include "engine/task/durable_task.h"
+#include "engine/task/fold_work.h"
 #include "lifecycle/fill_route.h"
 #include "lifecycle/fingerprint.h"
 #include "lifecycle/past_rows.h"
@@ -90,6 +91,7 @@ class Fill::Steps {
   explicit Steps(FillSetup setup)
       : setup_(std::move(setup)),
         spool_(setup_.scratch),
+        circuits_(setup_.logs, setup_.writer, setup_.woken, &spool_),
         old_(setup_.before, std::vector(group_starts(setup_.before).size(), true), slot_count(setup_.before)),
         new_(setup_.after, groups_with_origin(setup_.origins), slot_count(setup_.before)),
         awaits_input_(slot_count(setup_.after) > slot_count(setup_.before)) {
@@ -250,8 +252,8 @@ class Fill::Steps {
     auto former = std::make_shared<std::optional<FormerState>>();
     steps_.emplace_back([this, old_group, work, former]() -> StatusOr<bool> {
       if (!*former)
-        former->emplace(FormerStage{epoch_.epoch, old_.graph.tasks(old_group)}, setup_.logs, setup_.writer,
-                        setup_.woken, &spool_);
+        former->emplace(stage_with_logs(setup_.before, old_.graph.tasks(old_group), epoch_.epoch), setup_.logs,
+                        setup_.writer, setup_.woken, &spool_, &circuits_);
       RS_RETURN_IF_ERROR((*former)->fold_into((*work)->state()));
       return true;
     });
@@ -375,6 +377,7 @@ class Fill::Steps {
 
   const FillSetup setup_;
   Spool spool_;
+  CircuitLogs circuits_;
   FillSide old_, new_;
   const bool awaits_input_;
   ClosedEpoch epoch_;

@@ -88,8 +88,7 @@ StatusOr<Epoch> copy_task_logs(const Graph& graph, Epoch first, LogReader* reade
                                std::vector<LogPart>* parts) {
   std::map<uint32_t, LogCopy, std::greater<>> copies;
   for (uint32_t task = 0; task < graph.tasks.size(); ++task)
-    if (graph.tasks[task].kind == TaskKind::kSource || graph.tasks[task].kind == TaskKind::kDurable)
-      copies.emplace(task, LogCopy(task, writer));
+    if (has_own_log(graph, TaskId(task)) && !graph.tasks[task].sink) copies.emplace(task, LogCopy(task, writer));
   RS_CHECK(copies.contains(0), "the first task is the pacer");
   Epoch epoch = first;
   const auto is_complete = [&](const auto& entry) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "engine/circuit/members.h"
 #include "engine/errors/added_quarantine.h"
 #include "lifecycle/rebuild.h"
 #include "plan/stored/stored_plan.h"
@@ -14,6 +15,7 @@ StatusOr<JobPlan> plan_start(const JobSpec& job, const std::vector<ResolvedInput
   if (earlier.of_snapshot != nullptr) {
     options.sources = static_cast<uint32_t>(earlier.of_snapshot->sources.size());
     options.gates = gates_to_keep(*earlier.of_snapshot);
+    if (has_circuit(*earlier.of_snapshot)) options.has_circuit = true;
     options.keeps_late_rows |= earlier.of_snapshot->quarantines_only_late_rows;
   }
   RS_ASSIGN_OR_RETURN(plan, plan_job(job, inputs, options));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "engine/circuit/members.h"
 #include "lifecycle/continued_clocks.h"
 #include "lifecycle/start.h"
 #include "plan/bind/stream_key.h"
@@ -20,13 +21,13 @@ void keep_sizes_in_process(const OldJob& old, PlannedUpdate* update) {
 }
 
 // A stage keeps the size that a rescale gave it, unless the update names another one or a range that excludes it.
-// A filter without a number follows the stage before it.
+// A filter without a number follows the stage before it. A member of a circuit gets no number, or it would leave it.
 void keep_sizes_on_cluster(const OldJob& old, bool is_classic, PlannedUpdate* update) {
   const std::vector<uint32_t> sizes = stage_sizes(old.graph);
   RS_CHECK(sizes.size() == old.stages.size(), "the old graph was planned from the old stages");
   for (size_t i = 0; i < update->job.stages.size(); ++i) {
     const std::optional<size_t> origin = update->change.stages.at(i);
-    if (!origin) continue;
+    if (!origin || (sizes[*origin] == 1 && has_circuit(update->plan.segments[0]))) continue;
     StageSpec& stage = update->job.stages[i];
     const bool same_number = stage.parallel == 0 || stage.parallel == old.stages[*origin].parallel;
     if (stage.parallel_most > 0 && !is_classic) {
@@ -40,6 +41,7 @@ void keep_sizes_on_cluster(const OldJob& old, bool is_classic, PlannedUpdate* up
 
 StatusOr<PlannedUpdate> plan_update(const OldJob& old, NewJob next, const ChangeOptions& change, PlanOptions options) {
   options.sources = static_cast<uint32_t>(old.graph.sources.size());
+  if (has_circuit(old.graph) && !options.has_circuit) options.has_circuit = true;
   const ComparedJob before{old.identity, old.graph};
   PlannedUpdate update{std::move(next.job), std::move(next.identity)};
   const auto plan_and_compare = [&]() -> Status {

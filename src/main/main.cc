@@ -13,6 +13,7 @@
 #include "io/real/real.h"
 #include "io/surroundings.h"
 #include "pgwire/backend_start.h"
+#include "plan/lowering/circuits.h"
 #include "rows/program/forced_batches.h"
 #include "serve/backend.h"
 #include "worker/task_process.h"
@@ -28,6 +29,12 @@ bool force_batches_for_tests() {
                               static_cast<uint32_t>(std::strtoul(seed.c_str(), nullptr, 10))};
   return true;
 }
+
+// With RS_CIRCUITS=cut, tests get circuits that are cut at random.
+void force_cuts_for_tests() {
+  if (rs::io::environment("RS_CIRCUITS") != "cut") return;
+  rs::forced_cut_seed = std::strtoull(rs::io::environment("RS_SEED").value_or("1").c_str(), nullptr, 10) | 1U << 31U;
+}
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -39,6 +46,7 @@ int main(int argc, char** argv) {
     std::fputs("rainstorm: RS_BATCHES must be `values` or `random`\n", stderr);
     return 2;
   }
+  force_cuts_for_tests();
   rs::open_spool_file = rs::io::open_nameless_file;
   rs::io::start_background = rs::io::start_background_thread;
   if (argc == 2 && std::string_view(argv[1]) == "task") return rs::run_task();  // a node starts it

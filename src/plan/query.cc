@@ -90,6 +90,8 @@ void inherit_query(const JobSpec& earlier, JobSpec* job) {
   if (std::ranges::equal(earlier.stages, job->stages, fits_origin)) add_query_facts(query_facts_of(earlier), job);
 }
 
+uint32_t script_parallelism(const JobSpec& job) { return job.query ? job.query->parallelism : 0; }
+
 std::string listed_query(const JobSpec* job) {
   const auto is_compiled = [](const StageSpec& stage) { return stage.origin != nullptr; };
   if (job == nullptr || !job->query) return "";

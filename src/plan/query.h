@@ -56,6 +56,7 @@ struct JobQuery {
   QueryStart start = {};
   // Of a script that serves views: a kStruct for each of its tables and views, with that name and its columns.
   std::vector<DataType> tables = {};
+  uint32_t parallelism = 0;  // The number of tasks of each stage, from SET parallelism. Zero: the planner chooses.
 };
 
 // The part of a job that its one-liner lacks.
@@ -75,6 +76,7 @@ std::string listed_query(const JobSpec* job);  // It is empty unless there is a 
 constexpr std::string_view kServedMark = "\n-- served";
 std::optional<std::string> served_script(std::string_view listed);
 std::string script_digest(std::string_view script);
+uint32_t script_parallelism(const JobSpec& job);  // JobQuery::parallelism, or zero for a job without SQL.
 // True if both jobs were compiled from the same text, or neither has SQL.
 bool has_same_scripts(const JobSpec& a, const JobSpec& b);
 }  // namespace rs

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "engine/circuit/members.h"
 
 namespace rs::sim {
 namespace {
@@ -88,8 +89,10 @@ void ChannelWatch::begin_layout(Epoch epoch) {
 
 Epoch ChannelWatch::acknowledged_to(TaskId sender) {
   std::optional<Epoch> least;
-  for (const OutputSpec& output : graph_.tasks[sender.value].outputs) {
-    for (ChannelId channel : output.channels) least = std::min(least.value_or(acked_[channel]), acked_[channel]);
+  for (uint32_t id = 0; id < graph_.channels.size(); ++id) {
+    const ChannelId channel(id);
+    const ChannelSpec ends = running_ends(graph_, channel);
+    if (ends.from == sender && ends.to != sender) least = std::min(least.value_or(acked_[channel]), acked_[channel]);
   }
   return least.value_or(Epoch(0));
 }
@@ -98,7 +101,7 @@ uint64_t ChannelWatch::largest_epoch(TaskId sender) const {
   std::map<Epoch, uint64_t> sums;
   uint64_t most = 0;
   for (const auto& [which, bytes] : epoch_bytes_) {
-    if (graph_.channels[which.first.value].from == sender) most = std::max(most, sums[which.second] += bytes);
+    if (running_ends(graph_, which.first).from == sender) most = std::max(most, sums[which.second] += bytes);
   }
   return most;
 }

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/external/row_search.h"
+#include "engine/circuit/members.h"
 #include "engine/errors/added_quarantine.h"
 #include "engine/spill/scratch.h"
 #include "engine/task/lost_commits.h"
@@ -17,7 +18,7 @@
 
 namespace rs::sim {
 struct EngineHost::Life : public JobEvents {
-  std::optional<Scratch> scratch;
+  std::map<TaskId, Scratch> scratches;  // For the task, and for the other members of its circuit.
   std::unique_ptr<Task> task;
   bool started = false, finished = false, drained = false;
   std::optional<Status> failure;
@@ -27,7 +28,7 @@ struct EngineHost::Life : public JobEvents {
   void task_failed(TaskId, Status why) override { failure = std::move(why); }
   void count(HostCounts* counts) const {
     counts->epochs_tried_again += task->counters().retries.get();
-    counts->spilled_bytes += scratch ? scratch->written_bytes() : 0;
+    for (const auto& [member, scratch] : scratches) counts->spilled_bytes += scratch.written_bytes();
   }
 };
 
@@ -66,11 +67,12 @@ std::optional<uint64_t> EngineHost::join_keys() {
   uint64_t keys = 0;
   for (uint32_t id = 0; id < job_.graph.tasks.size(); ++id) {
     if (job_.graph.tasks[id].right_from == 0) continue;
-    const Task* const task = find({TaskId(id), current(TaskId(id))});
+    const TaskId running = running_task(job_.graph, TaskId(id));
+    const Task* const task = find({running, current(running)});
     if (task == nullptr || !task->inbox().started()) return std::nullopt;
     // A join with versions has one more key, for the highest time of its table.
     const auto* const join = dynamic_cast<const JoinVerb*>(job_.graph.tasks[id].fold.get());
-    const uint64_t held = task->counters().state_keys.get();
+    const uint64_t held = task->counters_of(TaskId(id)).state_keys.get();
     keys += held - (held > 0 && join != nullptr && has_versions(join->spec.as_of) ? 1 : 0);
   }
   return keys;
@@ -124,7 +126,7 @@ void EngineHost::boot() {
       if (life->started && job_.graph.tasks[end.first.value].kind == TaskKind::kSource) wake(life->task.get());
   };
   if (job_.has_key_filters) key_filters_.emplace(job_.graph, wake_sources);
-  for (uint32_t t = 0; t < job_.graph.tasks.size(); ++t) start_task(TaskId(t), random_.coin() ? 0 : 200'000);
+  for (const TaskId task : running_tasks(job_.graph)) start_task(task, random_.coin() ? 0 : 200'000);
 }
 
 // Without a state nothing is known of earlier starts, and each has a number of its own.
@@ -174,9 +176,11 @@ bool EngineHost::has_settled() {
     if (task == nullptr) return false;
     const bool has_finished = lives_.at({id, current(id)})->finished;  // A source may have ended earlier (E18).
     if (!has_finished && task->counters().settled.get() < settled.last.value) return false;
-    const std::optional<SinkSpecPhysical>& sink = job_.graph.tasks[id.value].sink;
-    if (sink) settled.sink_tuples[sink->branch_id] = task->counters().tuples_out.get();
-    has_ended |= sink && task->inbox().all_final();
+    for (const TaskId member : members_of(job_.graph, id)) {
+      const std::optional<SinkSpecPhysical>& sink = job_.graph.tasks[member.value].sink;
+      if (sink) settled.sink_tuples[sink->branch_id] = task->counters_of(member).tuples_out.get();
+      has_ended |= sink && task->inbox().all_final();
+    }
   }
   if (!has_ended) settled_ = std::move(settled);
   wants_rescale_ = false;
@@ -209,8 +213,7 @@ Status EngineHost::change_layout(const Settled& settled) {
   if (next.begins) next.begins(settled.last);
   job_.graph = std::move(next.graph);
   job_.identity = std::move(next.identity);
-  job_.mortal.clear();
-  for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task) job_.mortal.emplace_back(task);
+  job_.mortal = running_tasks(job_.graph);
   network_.watch().begin_layout(settled.last);
   layout_ = layout;
   world_.trace.add("rescaled", ++counts_.rescales);
@@ -281,7 +284,10 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
   if (job_.state_bytes > 0) scratch.state_bytes = scratch.buffer_bytes = job_.state_bytes;
   if (views_task(job_.graph) == task)
     scratch.create_view_file = [this, end] { return job_.changes->views()->files().create(end.second.value); };
-  if (job_.state_bytes > 0 || scratch.create_view_file) world.scratch = &life->scratch.emplace(std::move(scratch));
+  const bool has_scratch = job_.state_bytes > 0 || scratch.create_view_file;
+  for (const TaskId member : members_of(job_.graph, task))
+    world.members[member].scratch = has_scratch ? &life->scratches.try_emplace(member, scratch).first->second : nullptr;
+  world.scratch = world.members.at(task).scratch;
   Life* raw = life.get();
   life->task = make_task(job_.graph, task, end.second, world, [this, raw] {
     if (raw->started) process_->runner->wake(raw->task.get());
@@ -415,7 +421,7 @@ void EngineHost::settle() {
     failed(end, why);
     if (!process_ || stopped_) return;
   }
-  finished_ = finished == job_.graph.tasks.size() && publish();
+  finished_ = finished == running_tasks(job_.graph).size() && publish();
   if (process_ && !up()) return settle();  // it died over that, and nothing else will happen
   if (drained && !finished_ && (!wants_rescale_ || has_settled())) left();
 }

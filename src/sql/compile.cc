@@ -163,6 +163,7 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   RS_RETURN_IF_ERROR(builder.error());
   if (builder.uses_start) query.start = options.start;
   query.tables = std::move(bound.tables);
+  query.parallelism = bound.parallelism;
   CompiledQuery compiled{.explains = bound.explains, .names = bound.names, .warnings = bound.warnings};
   if (bound.sinks.empty()) return Compilation{std::move(compiled)};
   if (options.earlier != nullptr && !options.serves_views && !bound.sinks.back().is_stdout())

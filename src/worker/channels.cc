@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/time.h"
+#include "engine/circuit/members.h"
 #include "worker/redial_pause.h"
 
 namespace rs {
@@ -30,7 +31,7 @@ Channels::Channels(const ChannelsOptions& options, io::Clock* clock, io::Network
 Channels::Dial Channels::dial_of(TaskId to, const Message& message) const {
   RS_CHECK(message.channel == kPacerLink || message.channel.value < graph_.channels.size(), "a channel of this job");
   if (message.channel != kPacerLink)
-    return {message.channel, graph_.channels[message.channel.value].to, message.connection};
+    return {message.channel, running_ends(graph_, message.channel).to, message.connection};
   return {kPacerLink, message.from == graph_.sources[0] ? to : message.from, message.connection};
 }
 
@@ -158,10 +159,10 @@ Status Channels::check(const ChannelOpening& opening) const {
     return std::find(graph_.sources.begin(), graph_.sources.end(), task) != graph_.sources.end();
   };
   const size_t channel = opening.channel.value;
-  const bool links = opening.channel == kPacerLink
-                         ? is_source(opening.from) && opening.to == graph_.sources[0]
-                         : channel < graph_.channels.size() && graph_.channels[channel].from == opening.to &&
-                               graph_.channels[channel].to == opening.from;
+  const bool links = opening.channel == kPacerLink ? is_source(opening.from) && opening.to == graph_.sources[0]
+                                                   : channel < graph_.channels.size() &&
+                                                         running_ends(graph_, opening.channel).from == opening.to &&
+                                                         running_ends(graph_, opening.channel).to == opening.from;
   if (links && is_local(opening.to) && !is_local(opening.from)) return Ok();
   return absl::InvalidArgumentError("the job has no such channel");
 }

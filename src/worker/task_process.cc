@@ -15,6 +15,7 @@
 #include "control/layout.h"
 #include "control/node_releases.h"
 #include "control/task_report.h"
+#include "engine/circuit/members.h"
 #include "engine/source/input_slots.h"
 #include "engine/source/source_task.h"
 #include "engine/spill/budget.h"
@@ -253,17 +254,23 @@ void TaskProcess::Parts::start_tasks(const JobRecord& record) {
   std::function<void()> woken = [this] { woken_ = true; };
   if (has_external_ends(job_.graph)) woken = deps.wake;  // Their calls return on other threads.
   RS_CHECK(woken != nullptr, "a task can be woken");
-  for (const TaskId task : job_.processes[start_.process.value]) {
+  const std::vector<TaskId>& tasks = job_.processes[start_.process.value];
+  for (const TaskId task : tasks) {
     RS_CHECK(ended_ || incarnations_[task.value] == start_.incarnation, "its tasks know themselves (E11)");
+    MemberWorld& own = world.members[task];
+    if (deps.directory != nullptr)
+      own.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, task, start_, deps))).get();
+    if (deps.share_memory && own.scratch != nullptr && own.scratch->has_default_limit())
+      ceded_.emplace_back(own.scratch);
+    has_view_sink_ |= is_view_sink(job_.graph.tasks[task.value]);
+    own.former = former_stage(job_, task, record.begins_behind);
+  }
+  for (const TaskId task : tasks) {
+    if (running_task(job_.graph, task) != task) continue;
     // The node itself appends to HyDFS files, which lets a long epoch be staged in parallel while it is still open.
     world.sinks = writes_file(job_.graph.tasks[task.value]) ? static_cast<SinkStore*>(&stores_) : &connectors_;
-    if (deps.directory != nullptr)
-      world.scratch =
-          scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, task, start_, deps))).get();
-    if (deps.share_memory && world.scratch != nullptr && world.scratch->has_default_limit())
-      ceded_.emplace_back(world.scratch);
-    has_view_sink_ |= is_view_sink(job_.graph.tasks[task.value]);
-    world.former = former_stage(job_, task, record.begins_behind);
+    world.scratch = world.members.at(task).scratch;
+    world.former = world.members.at(task).former;
     members_.push_back({make_task(job_.graph, task, start_.incarnation, world, woken)});
   }
 }
@@ -278,7 +285,8 @@ TaskProcess::Parts::Member& TaskProcess::Parts::member(TaskId task) {
 Chain* TaskProcess::Parts::find_chain(TaskId task, size_t input) const {
   const bool is_input = task.value < job_.graph.sources.size() && input < job_.graph.input_slots.size();
   for (const Member& member : members_)
-    if (member.task->id() == task) return member.task->chain(is_input ? job_.graph.input_slots[input] : input);
+    if (task.value < job_.graph.tasks.size() && member.task->id() == running_task(job_.graph, task))
+      return member.task->chain_of_member(task, is_input ? job_.graph.input_slots[input] : input);
   return nullptr;
 }
 
@@ -510,11 +518,14 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
   report.unreachable = channels_.unreachable(now_ns - kUnreachableNs);
   report.waits_for_files = now_ns - std::min(answered_ns_, storage_.waiting_since_ns()) >= kSilentFilesNs;
   for (const Member& member : members_) {
-    add_counters(member.task->id(), member.task->counters(), now_ns, deps_.clock->wall_ns(), &report);
+    const TaskId id = member.task->id();
+    add_counters(id, member.task->counters(), now_ns, deps_.clock->wall_ns(), &report);
     if (!member.outage.empty()) report.failure = std::string(kServerWaitMark) + member.outage;
     TaskFacts& task = report.tasks.back();
     task.duplicates_rejected = member.duplicates;
     task.symptoms.top_key = programs_.redact_shortened(task.symptoms.top_key);
+    for (const TaskId other : members_of(job_.graph, id))
+      if (other != id) add_member_counters(other, member.task->counters_of(other), now_ns, &report);
   }
   if (fill_) {
     report.operation = "fill the states of the update";

@@ -20,10 +20,12 @@ Client = Callable[[str], list[str]]  # It returns the rows of a query, with comm
 
 
 @contextlib.contextmanager
-def serving(c: Cluster, *options: str, script: str = SCRIPT) -> Iterator[str]:
-    """Runs the job, yields its URL, and kills it."""
+def serving(c: Cluster, *options: str, script: str = SCRIPT,
+            started: Callable[[subprocess.Popen[bytes]], None] = lambda _job: None) -> Iterator[str]:
+    """Runs the job, passes its process to `started`, yields its URL, and kills it."""
     log, words = c.path("views.log"), ["--state", "./state", "--listen", "0", *options, script]
     with open(log, "wb") as errors, c.running("sql", *words, stderr=errors) as job:
+        started(job)
         url = re.compile(r"(postgresql://\S+)\n")
         eventually("the job listens", lambda: bool(url.search(read(log))) or read(log))
         yield url.findall(read(log))[0]

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import signal
+import subprocess
 from dataclasses import replace
 from pathlib import Path
 
@@ -13,8 +14,9 @@ from harness.faults.job_faults import Json
 from harness.real_cluster import Cluster
 from released import released_connectors as connectors
 from released.released_operators import CHANGES, CHANGING, INPUTS, LIVE, LONG_LIFE, WEIGHTS, OperatorState
-from released.released_stores import COLORS, ROWS, TENTH, text, write
+from released.released_stores import COLORS, ROWS, START_S, TENTH, text, write
 from released.released_views import await_answer, psql, serving
+from views.served import thread_names
 
 TABLES = f"""CREATE TABLE c (n bigint, color text, word text, t timestamp) FROM '{CHANGING}';
 CREATE TABLE u (n bigint, color text, word text, t timestamp) FROM '{LIVE} changes=upserts key=word';
@@ -77,12 +79,28 @@ class ChangingViews:
 
     def verify(self, c: Cluster, _facts: Json) -> None:
         groups = {color: [n for n, each, _ in REMAINING if each == color] for color in COLORS}
-        with serving(c, script=self.SCRIPT) as url:
+        jobs: list[subprocess.Popen[bytes]] = []
+        with serving(c, script=self.SCRIPT, started=jobs.append) as url:
             await_answer(psql(url), "SELECT n FROM c", [str(n) for n, _, _ in REMAINING])
             await_answer(psql(url), "FROM totals", [f"{color},{sum(group)},{max(group)}" for color, group in groups.items()])
             await_answer(psql(url), "SELECT gap FROM gaps WHERE color = 'red'",
                          [str(max(groups["red"]) - n) for n in groups["red"]])
             await_answer(psql(url), "SELECT min(epoch) > 10 FROM rainstorm_views", ["t"])
+            check("join.0" in thread_names(jobs[0].pid), "the job resumes with the tasks that it had")
+        self.check_update(c)
+
+    def check_update(self, c: Cluster) -> None:
+        """The first update moves all states to a circuit. An input that was read again would double the rows."""
+        script = self.SCRIPT + "; CREATE MATERIALIZED VIEW widest AS SELECT color, max(gap) AS gap FROM gaps GROUP BY color"
+        jobs: list[subprocess.Popen[bytes]] = []
+        with serving(c, "--update", script=script, started=jobs.append) as url:
+            await_answer(psql(url), "SELECT count(*) FROM widest", [str(len(COLORS))])
+            check("join.0" not in thread_names(jobs[0].pid), "the update has made a circuit")
+            with open("changes.csv", "a", encoding="utf-8") as log:
+                log.write(text([f"10000,red,late,{START_S},1"]))
+            reds = [n for n, color, _ in REMAINING if color == "red"]
+            await_answer(psql(url), "SELECT gap FROM widest WHERE color = 'red'", [str(10_000 - min(reds))])
+            await_answer(psql(url), "SELECT count(*) FROM c", [str(len(REMAINING) + 1)])
 
 
 INNER_JOIN = on_tables("weighted_inner_join", "SELECT c.n, u.n AS m FROM c JOIN u USING (word)", "weighted-join")

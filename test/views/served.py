@@ -1,4 +1,5 @@
 """What the suites of served views share: a job that runs with --listen, and the login at its port."""
+import contextlib
 import json
 import os
 import select
@@ -52,6 +53,15 @@ def login_at(cluster: Any, node: str, job: str, token: str = "") -> Login:
 
 def node_of_views(faults: Any) -> Any:
     return next(task["node"] for task in faults.running_tasks() if task["operator"] == "views")
+
+
+def thread_names(pid: int) -> list[str]:
+    """Each task of a run has a thread with its name."""
+    names = []
+    for thread in Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(OSError):  # The thread has ended.
+            names.append((thread / "comm").read_text(encoding="utf-8").strip())
+    return sorted(names)
 
 
 def fails(found: Any, state: str, words: str = "") -> None:

@@ -202,9 +202,11 @@ StatusOr<JobSpec> compiled_job(const sql::CompiledQuery& compiled, const Query& 
                         "end it with a SELECT, or with COPY ... TO 'SINK'; to serve its materialized views, add "
                         "--listen PORT to sql, or --serve to submit"}});
   JobSpec job = *compiled.job;
-  if (job.query)
-    job.query = std::make_shared<const JobQuery>(
-        JobQuery{job.query->sampled_types, cut_for_lists(query), job.query->start, job.query->tables});
+  if (job.query) {
+    JobQuery listed = *job.query;
+    listed.listed_text = cut_for_lists(query);
+    job.query = std::make_shared<const JobQuery>(std::move(listed));
+  }
   if (query.is_piped && job.reads_stdin())
     return make_error(ErrorId::kOptionClash, "standard input holds the script, so the query cannot read rows from it",
                       {{"next", "give the script as an argument, or with -f FILE"}});

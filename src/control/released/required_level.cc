@@ -7,6 +7,7 @@
 #include "connectors/postgres/source/source_table.h"
 #include "control/release_level.h"
 #include "control/released/job_formats.h"
+#include "engine/circuit/members.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/weighted/specs.h"
 #include "operators/window/timed_spec.h"
@@ -73,7 +74,7 @@ uint32_t revision_number(const JobSpec& job, uint32_t level) {
 }  // namespace
 
 uint32_t required_level(const SubmittedJob& job) {
-  if (job.graph.revision > kRevision050) return kLevel060;
+  if (job.graph.revision > kRevision050 || has_circuit(job.graph) || !job.former_circuits.empty()) return kLevel060;
   if (job.graph.revision > kTypesRevision || std::ranges::any_of(job.graph.tasks, needs_temporal_level))
     return kTemporalLevel;
   for (size_t input = 0; input < job.graph.inputs(); ++input)

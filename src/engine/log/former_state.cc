@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "engine/log/circuit_log.h"
 #include "engine/log/entries.h"
 #include "engine/log/task_log.h"
 
@@ -35,14 +36,15 @@ StatusOr<bool> put_groups(AggregateState* state, SectionWriter* writer, uint64_t
 }
 
 FormerState::FormerState(const FormerStage& stage, LogStore* logs, Incarnation reader,
-                         const std::function<void()>& woken, Spool* spool)
-    : stage_(stage), woken_(woken) {
+                         const std::function<void()>& woken, Spool* spool, CircuitLogs* circuits)
+    : stage_(stage), woken_(woken), circuits_(circuits) {
+  RS_CHECK(!stage.member || circuits != nullptr, "the log of a circuit is read once for all its members");
   RS_CHECK(stage.last.value > 0 && stage.number < stage.tasks, "a place in a stage that has something to take over");
   if (stage.fill)
     fill_ = std::make_unique<FormerState>(FormerStage{stage.last, {*stage.fill}, stage.number, stage.tasks}, logs,
                                           reader, woken, spool);
-  if (stage.logs.empty()) return;    // An update has added the stage.
-  std::map<uint32_t, bool> holders;  // For each one, whether this task owns the first of its key groups.
+  if (stage.logs.empty() || stage.member) return;  // An update has added the stage, or it had no log of its own.
+  std::map<uint32_t, bool> holders;                // For each one, whether this task owns the first of its key groups.
   std::set<uint32_t> seen;
   for (uint16_t group = 0; group < kKeyGroups; ++group) {
     const uint32_t holder = owner_of(KeyGroup(group), stage.logs.size());
@@ -90,23 +92,41 @@ StatusOr<std::string> FormerState::own_entries(const AggregateState& state, std:
   return own;
 }
 
-Status FormerState::fold_into(AggregateState* state) {
+Status FormerState::fold_later() const {
+  woken_();
+  return absl::UnavailableError("the state of the previous layout is being read");
+}
+
+// Sets replay_ once all logs have been read.
+Status FormerState::read_logs() {
   for (const Source& source : sources_) {
     RS_RETURN_IF_ERROR(source.log.status());
     RS_RETURN_IF_ERROR((*source.log)->status());
   }
-  if (!replay_ && histories_.size() < sources_.size()) RS_RETURN_IF_ERROR(read_step());
-  if (!replay_ && histories_.size() == sources_.size()) {
-    if (state == nullptr) return Ok();
-    replay_.emplace().add(histories_);
-    histories_.clear();
+  if (replay_) return Ok();
+  if (stage_.member) {
+    RS_ASSIGN_OR_RETURN(entries, circuits_->entries_of(stage_));
+    replay_.emplace().add_payloads(std::move(entries));
+    return Ok();
   }
-  if (replay_) {
-    const StateReplay::Filter own = [&](std::string_view payload) { return own_entries(*state, payload); };
-    RS_RETURN_IF_ERROR(replay_->step(kStepBytes, state, stage_.tasks > 1 ? own : nullptr));
-    if (replay_->done()) return fill_ ? fill_->fold_into(state) : Ok();
-  }
-  woken_();
-  return absl::UnavailableError("the state of the previous layout is being read");
+  if (histories_.size() < sources_.size()) RS_RETURN_IF_ERROR(read_step());
+  if (histories_.size() < sources_.size()) return fold_later();
+  replay_.emplace().add(histories_);
+  histories_.clear();
+  return Ok();
+}
+
+StatusOr<std::deque<StoredPtr>> FormerState::take_payloads() {
+  RS_RETURN_IF_ERROR(read_logs());
+  return replay_.value().take_payloads();
+}
+
+Status FormerState::fold_into(AggregateState* state) {
+  RS_RETURN_IF_ERROR(read_logs());
+  if (state == nullptr) return Ok();
+  const StateReplay::Filter own = [&](std::string_view payload) { return own_entries(*state, payload); };
+  RS_RETURN_IF_ERROR(replay_.value().step(kStepBytes, state, stage_.tasks > 1 ? own : nullptr));
+  if (!replay_.value().done()) return fold_later();
+  return fill_ ? fill_->fold_into(state) : Ok();
 }
 }  // namespace rs

@@ -17,11 +17,15 @@
 #include "engine/log/state_replay.h"
 
 namespace rs {
+class CircuitLogs;
+
 struct FormerStage {
   Epoch last;                       // the last epoch of the layout before; 0: there is nothing to take over
   std::vector<TaskId> logs;         // Of the stage's tasks in that layout, in order. Empty if the stage is new.
   uint32_t number = 0, tasks = 1;   // the place of this task in its stage, from 0; the stage's size now
   std::optional<TaskId> fill = {};  // The log that a fill has written for the stage (V5). It is read after the others.
+  // If it is set, the stage was this member of a circuit, and `logs` has only the log of that circuit.
+  std::optional<TaskId> member = {};
 };
 
 // What a task of the layout before has recorded last.
@@ -39,14 +43,16 @@ void put_entries(const AggregateState& state, KeyGroup group, std::string_view p
 class FormerState {
  public:
   // Opens the logs that hold keys of this task. `logs` and `spool` must outlive this, and `spool` may be null. `woken`
-  // is passed to LogStore::open().
+  // is passed to LogStore::open(). `circuits` is needed only for a stage that was a member of a circuit.
   FormerState(const FormerStage& stage, LogStore* logs, Incarnation reader, const std::function<void()>& woken,
-              Spool* spool = nullptr);
+              Spool* spool = nullptr, CircuitLogs* circuits = nullptr);
   // Folds the keys of this task into *state, which is fresh at the first call. kUnavailable: call again when woken. A
   // large state takes many calls: a process that is silent for long would be taken for dead, again and again. Without a
   // state it only reads times().
   Status fold_into(AggregateState* state);
   const std::vector<FormerTime>& times() const { return times_; }  // Complete once fold_into() has succeeded.
+  // In place of fold_into(): returns all that it would fold from the logs, in order. kUnavailable: as there.
+  StatusOr<std::deque<StoredPtr>> take_payloads();
 
  private:
   struct Source {
@@ -55,10 +61,13 @@ class FormerState {
     bool takes_counts = false;
   };
   Status read_step();
+  Status read_logs();
+  Status fold_later() const;
   StatusOr<std::string> own_entries(const AggregateState& state, std::string_view payload) const;
 
   const FormerStage stage_;
   const std::function<void()> woken_;
+  CircuitLogs* const circuits_;
   std::deque<Source> sources_;  // They never move, because a log fills its contents later.
   std::optional<HistoryReader> reader_;
   std::vector<TaskHistory> histories_;  // Of the first sources.

@@ -34,6 +34,17 @@ void StateReplay::add(std::span<TaskHistory> histories) {
   }
 }
 
+void StateReplay::add_payloads(std::vector<StoredPtr> payloads) {
+  for (StoredPtr& payload : payloads) steps_.emplace_back(std::move(payload));
+}
+
+std::deque<StoredPtr> StateReplay::take_payloads() {
+  std::deque<StoredPtr> payloads;
+  for (; !steps_.empty(); steps_.pop_front())
+    if (auto* const payload = std::get_if<StoredPtr>(&steps_.front())) payloads.push_back(std::move(*payload));
+  return payloads;
+}
+
 void StateReplay::add_progress(const std::optional<TimeRecord>& time) {
   if (!time || broken(Variant::kProgressNotRestored)) return;
   progress_ = progress_ ? furthest(*progress_, time->progress) : time->progress;

@@ -18,6 +18,8 @@ class StateReplay {
   // Takes the payloads out of logs that have no key in common. Their epochs are interleaved, so that time never goes
   // back. The progress of an epoch whose outputs follow from the state is left out, since they must be made again.
   void add(std::span<TaskHistory> histories);
+  void add_payloads(std::vector<StoredPtr> payloads);
+  std::deque<StoredPtr> take_payloads();  // Those that step() would fold. The progress is dropped.
   bool done() const { return steps_.empty(); }
   // Folds at least one payload, and more until it has folded `bytes`.
   Status step(size_t bytes, AggregateState* state, const Filter& filter = nullptr);

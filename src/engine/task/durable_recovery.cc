@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "engine/circuit/circuit.h"
 #include "engine/task/durable_task.h"
 #include "engine/task/key_filter.h"
 
@@ -101,18 +102,26 @@ StatusOr<InboxState> DurableTask::restore_history(TaskHistory* history) {
   return state;
 }
 
+Status DurableTask::fold_former_state() {
+  if (work_->state() == nullptr && !time_.has_clock()) return Ok();
+  if (!recovery_.former) {
+    CircuitLogs* const circuits = &recovery_.former_circuits.emplace(world_.logs, self_, woken_, &spool_);
+    recovery_.former.emplace(world_.former, world_.logs, self_, woken_, &spool_, circuits);
+  }
+  RS_RETURN_IF_ERROR(recovery_.former->fold_into(work_->state()));
+  RS_RETURN_IF_ERROR(time_.inherit(recovery_.former->times()));
+  recovery_.former.reset();
+  recovery_.former_circuits.reset();
+  return Ok();
+}
+
 // The log begins with a snapshot of what the layout before had for this task. The task says to nobody that it has the
 // epoch before that is durable: until then the next life has to do the same again, and needs the old logs.
 Status DurableTask::take_over() {
   if (unwritten_) {
     continue_snapshot();
   } else if (!snapshotting_) {
-    if (work_->state() != nullptr || time_.has_clock()) {
-      if (!recovery_.former) recovery_.former.emplace(world_.former, world_.logs, self_, woken_, &spool_);
-      RS_RETURN_IF_ERROR(recovery_.former->fold_into(work_->state()));
-      RS_RETURN_IF_ERROR(time_.inherit(recovery_.former->times()));
-      recovery_.former.reset();
-    }
+    RS_RETURN_IF_ERROR(circuit_ != nullptr ? circuit_->take_over(self_, woken_, &spool_) : fold_former_state());
     begin_snapshot({.last = world_.former.last});
   }
   if (unwritten_ && !is_congested(unwritten_->writer)) return recover_later();
@@ -131,7 +140,7 @@ Status DurableTask::restore_state(size_t bytes) {
   RS_RETURN_IF_ERROR(replay_.step(bytes, work_->state()));
   if (!replay_.done()) return Ok();
   if (spec().emit_changes) work_->state()->track_changes(true);
-  count_state();
+  count_own_state();
   return note_durable();
 }
 

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
+#include "engine/circuit/circuit.h"
 #include "engine/errors/place.h"
 #include "engine/framed/operator_work.h"
 #include "engine/program/program_work.h"
@@ -20,10 +21,8 @@
 
 namespace rs {
 namespace {
-constexpr uint64_t kSnapshotBytes = 8u << 20;       // of log since the last snapshot, at the least: a restart reads it
-constexpr uint64_t kSnapshotEpochs = 2048;          // Or so many records, however small: each costs the store memory.
-constexpr uint64_t kLeastCombinerBytes = 1u << 20;  // An empty combiner may hold nearly as much.
-constexpr uint32_t kFlushPieces = 4096;             // The origins of two flushes of a combiner are this far apart.
+constexpr uint64_t kSnapshotBytes = 8u << 20;  // of log since the last snapshot, at the least: a restart reads it
+constexpr uint64_t kSnapshotEpochs = 2048;     // Or so many records, however small: each costs the store memory.
 constexpr int64_t kLatestEventMicros = int64_t{1} << 58;  // It lies after the year 9999.
 
 // True for a task that emits its final values when its own input has ended, as all do in a live job (T4).
@@ -33,23 +32,10 @@ bool ends_before_its_job(const Graph& graph, const TaskSpec& task) {
 }
 }  // namespace
 
-std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch,
-                                                 const KeyFilters* filters, uint64_t job_id) {
-  RS_CHECK(spec.fold != nullptr, "the task has a built-in operator");
-  const bool tracks_oldest_time = std::ranges::any_of(
-      spec.outputs, [](const OutputSpec& output) { return output.awaits_open_windows || output.carries_partitions; });
-  StatefulContext context{spec.emit_changes, chain, spec.right_from > 0 ? spec.right_from : SIZE_MAX, scratch,
-                          tracks_oldest_time};
-  if (filters != nullptr) context.key_filters = {filters->of(spec.in.front()), filters->of(spec.in.back())};
-  context.number = spec.number;
-  context.job_id = job_id;
-  return spec.fold->make_stateful(context);
-}
-
 DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
                          std::function<void()> woken)
     : Task(graph, id, self, world, std::move(woken)),
-      router_(spec(), this, graph.max_line_bytes),
+      router_(spec().circuit ? TaskSpec() : spec(), this, graph.max_line_bytes),
       chain_(spec(), &router_),
       by_partition_(receives_partitions(graph, spec())),
       time_(graph, spec()),
@@ -58,6 +44,11 @@ DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const 
 }
 
 std::unique_ptr<StatefulOperator> DurableTask::make_work() {
+  if (spec().circuit) {
+    auto circuit = std::make_unique<Circuit>(graph_, Circuit::Host{spec(), world_, router_, this, &counters_});
+    circuit_ = circuit.get();
+    return circuit;
+  }
   if (spec().fold) return make_fold_work(spec(), &chain_, world_.scratch, world_.key_filters, graph_.job_id);
   if (is_clock_task(spec())) return std::make_unique<ClockWork>(&chain_);
   if (has_whole_input(spec())) return make_whole_input_work(spec(), &chain_, world_, graph_.program_limits);
@@ -75,23 +66,25 @@ std::unique_ptr<StatefulOperator> DurableTask::make_work() {
                             world_.scratch);
 }
 
-void DurableTask::count_state() {
-  counters_.missing_numbers.set(work_->state()->missing_numbers());
-  counters_.state_keys.set(work_->state()->keys());
-  counters_.state_bytes.set(work_->state()->bytes());
+Chain* DurableTask::chain_of_member(TaskId member, size_t number) {
+  return circuit_ != nullptr ? circuit_->chain(member, number) : chain(number);
+}
+
+const TaskCounters& DurableTask::counters_of(TaskId member) const {
+  return circuit_ != nullptr ? circuit_->counters(member) : counters_;
+}
+
+void DurableTask::count_own_state() {
+  if (circuit_ == nullptr && work_->state() != nullptr) count_state(*work_->state(), &counters_);
 }
 
 Status DurableTask::note_durable() {
-  if (std::string error = work_->row_error(); error != row_error_) {
-    if (row_error_.empty() || error.empty())
-      world_.events->task_noted(id_, error.empty() ? "the rows with errors have been taken back" : error);
-    counters_.symptoms.set_row_error(row_error_ = std::move(error));
-  }
+  report_row_error(*work_, id_, &row_error_, &counters_, world_.events);
   return work_->note_durable();
 }
 
 void DurableTask::inbox_chunk(size_t in, Chunk chunk) {
-  count_in(chunk);
+  if (circuit_ == nullptr) count_in(chunk);
   const uint64_t bytes = chunk.bytes();
   if (holds_input())
     open_.emplace_back(in, spool_.keep(std::move(chunk)));
@@ -109,7 +102,7 @@ void DurableTask::inbox_discard() {
 
 void DurableTask::made(size_t out, Chunk chunk) {
   RS_CHECK(closing_.has_value(), "an operator emits only while an epoch is closing");
-  count_out(out, chunk);
+  if (circuit_ == nullptr) count_out(out, chunk);
   closing_->outputs.emplace_back(out, spool_.keep(std::move(chunk)));
 }
 
@@ -215,7 +208,7 @@ Status DurableTask::feed() {
   }
   if (holds_input()) work_->seal();
   describe_part(continues());
-  router_.set_partition(time_.output_partition(partition));
+  if (circuit_ == nullptr) router_.set_partition(time_.output_partition(partition));
   router_.set_clocks(time_.with_arrival(time_.clocks(partition, closing.epoch), closing.epoch));
   return Ok();
 }
@@ -247,8 +240,10 @@ void DurableTask::describe_part(bool continues_partition) {
 // never compare it with what a DURABLE sender has sent before.
 StatusOr<bool> DurableTask::run(io::Wake* wake) {
   Closing& closing = *closing_;
-  if (world_.key_filters != nullptr) router_.use_filters(world_.key_filters->published(spec(), 0));
+  if (world_.key_filters != nullptr && circuit_ == nullptr)
+    router_.use_filters(world_.key_filters->published(spec(), 0));
   const StatusOr<bool> done = work_->run(closing.part, wake);
+  if (circuit_ != nullptr) members_ns_ += circuit_->take_members_ns();
   if (work_->counts().retries > counters_.retries.get()) counters_.symptoms.note_retry(world_.clock->now_ns());
   counters_.retries.set(work_->counts().retries);
   counters_.unread.set(work_->counts().unread);
@@ -257,13 +252,8 @@ StatusOr<bool> DurableTask::run(io::Wake* wake) {
   program_works_ = !*done && !spec().fold;
   counters_.is_complete.set(work_->is_complete() ? 1 : 0);
   const bool ends_partition = *done && !closing.part.partial;
-  const bool is_full = spec().fold && router_.held_bytes() > std::max(spool_.limit_bytes(), kLeastCombinerBytes);
-  if (ends_partition || is_full) {
-    router_.flush_lines();
-    router_.flush_combined();
-    if (is_full) router_.discard();  // An empty combiner keeps its table.
-    router_.begin(closing.epoch.epoch, Origin{id_, 0, ++closing.flushes * kFlushPieces});
-  }
+  const bool is_full = spec().fold && are_combiners_full(router_, spool_);
+  if (ends_partition || is_full) flush_router(closing.epoch.epoch, id_, is_full, &closing.flushes, &router_);
   return *done;
 }
 
@@ -338,7 +328,7 @@ void DurableTask::commit() {
   outbox_.close(closed.epoch, closed.final, closed.time_ns, std::move(time.watermarks), std::move(time.statuses));
   if (closing_->part.final && ends_before_its_job(graph_, spec())) work_ = make_work();  // Its results are logged.
   closing_.reset();
-  if (work_->state()) count_state();
+  count_own_state();
   if (graph_.has_watermarks) counters_.time.set(time_.report());
   if (is_operator()) snapshot();  // Its next epoch may change the state before this commit is durable.
   failpoint("durable.commit-appended");
@@ -404,10 +394,12 @@ uint64_t DurableTask::log_bytes_while_spilled() const {
   return world_.scratch == nullptr || has_endless_input(graph_) ? 0 : 2 * world_.scratch->spilled_bytes();
 }
 
-// Returns null for a state in memory, whose snapshot is quick.
+// Returns null for a state in memory, whose snapshot is quick, and for a circuit, whose views cannot be copied.
 std::unique_ptr<StatefulOperator> DurableTask::copy_of_spilled_state() {
   RS_CHECK(!closing_ && work_->state() != nullptr, "the copy is that of a state after a whole epoch");
-  if (world_.scratch == nullptr || !world_.scratch->has_spilled_state() || has_whole_input(spec())) return nullptr;
+  if (world_.scratch == nullptr || !world_.scratch->has_spilled_state() || has_whole_input(spec()) ||
+      circuit_ != nullptr)
+    return nullptr;
   std::unique_ptr<StatefulOperator> copy = make_work();
   return work_->state()->share_with(copy->state()) ? std::move(copy) : nullptr;
 }

@@ -1,27 +1,29 @@
-// A DURABLE task (E4): an aggregate, a batch program or an operator. One logical append commits an epoch with its state
-// changes, outputs, input digests, final flags and watermarks. The outputs are released when that append is durable.
-// Large epochs, commits and snapshots are handled in steps. Recovery is in durable_recovery.cc.
+// A DURABLE task (E4): an aggregate, a circuit, a batch program or an operator. One logical append commits an epoch
+// with its state changes, outputs, input digests, final flags and watermarks. The outputs are released when that append
+// is durable. Large epochs, commits and snapshots are handled in steps. Recovery is in durable_recovery.cc.
 #pragma once
 #include <deque>
 #include <optional>
 
+#include "engine/log/circuit_log.h"
 #include "engine/log/state_replay.h"
 #include "engine/log/task_log.h"
 #include "engine/task/chunk_router.h"
+#include "engine/task/fold_work.h"
 #include "engine/task/repair.h"
 #include "engine/task/stateful_operator.h"
 #include "engine/task/task.h"
 #include "engine/time/stage_time.h"
 
 namespace rs {
-// The operator of a task that has a `fold`.
-std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch,
-                                                 const KeyFilters* filters = nullptr, uint64_t job_id = 0);
+class Circuit;
 
 class DurableTask : public Task, ChunkSink {
  public:
   DurableTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken);
   Chain* chain(size_t number) override { return number == 0 ? &chain_ : router_.fork_chain(number); }
+  Chain* chain_of_member(TaskId member, size_t number) override;
+  const TaskCounters& counters_of(TaskId member) const override;
 
  private:
   struct Commit {  // on its way to the disk
@@ -53,6 +55,7 @@ class DurableTask : public Task, ChunkSink {
   struct Recovery {
     std::optional<HistoryReader> reader;
     std::optional<TaskHistory> history;
+    std::optional<CircuitLogs> former_circuits;
     std::optional<FormerState> former;
     std::optional<InboxState> inbox;  // Set once the history has been applied.
     bool skips_former = false;
@@ -60,7 +63,8 @@ class DurableTask : public Task, ChunkSink {
 
   Status recover(LogContents&& contents) override;
   StatusOr<io::Wake> work() override;
-  bool finished() const override { return outbox_.drained(); }
+  // A circuit may have no receiver that waits for it, and must first show its views again (V2).
+  bool finished() const override { return outbox_.drained() && (circuit_ == nullptr || replay_.done()); }
   std::optional<Deadline> deadline(const Deadline& later) override;
   void inbox_chunk(size_t in, Chunk chunk) override;
   void inbox_discard() override;
@@ -76,6 +80,7 @@ class DurableTask : public Task, ChunkSink {
 
   Status recover_later();
   Status take_over();
+  Status fold_former_state();
   StatusOr<InboxState> restore_history(TaskHistory* history);
   void restore_outputs(const EpochRecord& record, Chunks outputs);
   Status restore_state(size_t bytes);
@@ -91,7 +96,7 @@ class DurableTask : public Task, ChunkSink {
   bool outputs_follow_from_state() const;
   void commit();
   void remember_digests(SectionWriter* writer);
-  void count_state();
+  void count_own_state();
   Status note_durable();
   bool settle();  // commits that have become durable
   void snapshot();
@@ -110,6 +115,7 @@ class DurableTask : public Task, ChunkSink {
   InputRepair input_repair_{spec(), &router_};
   const bool by_partition_;  // The input carries partitions, and the operator gets one at a time (T7).
   StageTime time_;
+  Circuit* circuit_ = nullptr;  // It is work_, if the task runs a circuit. Its members then count the rows and states.
   std::unique_ptr<StatefulOperator> work_;
   Recovery recovery_;
   StateReplay replay_;  // What the log holds of the state, and the state not yet.

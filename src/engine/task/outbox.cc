@@ -76,7 +76,8 @@ void Outbox::release(Epoch epoch) {
     RS_CHECK(kept->closed, "released before it is closed");
     kept->released = true;
   }
-  if (options_.kind == TaskKind::kSink) advance();  // After lost commits, the quarantine may have the epoch already.
+  // After lost commits, the quarantine may have a sink's epoch already. A circuit of views may have no receiver.
+  if (options_.kind == TaskKind::kSink || (options_.kind == TaskKind::kDurable && outs_.empty())) advance();
 }
 
 void Outbox::ended(Epoch final) {
@@ -239,6 +240,8 @@ Epoch Outbox::counted(const Out& out) const {
 }
 
 Epoch Outbox::acknowledged() const {
+  if (outs_.empty() && options_.kind == TaskKind::kDurable)
+    return Epoch(base_.value + static_cast<uint64_t>(std::ranges::count_if(kept_, &Kept::released)));
   if (outs_.empty()) return Epoch(base_.value + kept_.size());
   if (broken(Variant::kTrimBeforeAck) && options_.kind == TaskKind::kDurable) {
     Epoch sent = base_;
@@ -393,7 +396,9 @@ void Outbox::restored(Epoch epoch) {
   kept->present = kept->digested = true;
 }
 
-bool Outbox::drained() const { return final_.value != 0 && (outs_.empty() || acknowledged() >= final_); }
+bool Outbox::drained() const {
+  return final_.value != 0 && ((outs_.empty() && options_.kind != TaskKind::kDurable) || acknowledged() >= final_);
+}
 
 uint64_t Outbox::held_bytes() const {
   uint64_t bytes = 0;

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "engine/circuit/members.h"
 #include "engine/errors/added_quarantine.h"
 #include "engine/source/pacer.h"
 #include "engine/source/source_task.h"
@@ -33,7 +34,7 @@ std::vector<size_t> outputs_by_channel(const TaskSpec& spec) {
 
 std::vector<ChannelSpec> specs(const Graph& graph, const std::vector<ChannelId>& channels) {
   std::vector<ChannelSpec> result;
-  for (ChannelId channel : channels) result.push_back(graph.channels[channel.value]);
+  for (ChannelId channel : channels) result.push_back(running_ends(graph, channel));
   return result;
 }
 
@@ -48,8 +49,9 @@ Inbox::Options inbox_options(const Graph& graph, const TaskSpec& spec, Incarnati
 }
 
 // A DURABLE task before a batch program has a short window, so that the pacer notices when that program falls behind.
-OutboxOptions outbox_options(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, Spool* spool) {
-  const TaskKind kind = graph.tasks[id.value].kind;
+OutboxOptions outbox_options(const Graph& graph, TaskId id, const TaskSpec& spec, Incarnation self,
+                             const TaskWorld& world, Spool* spool) {
+  const TaskKind kind = spec.kind;
   uint32_t window = graph.window_epochs;
   if (const uint32_t ahead = epochs_ahead(graph, id); ahead > 0 && kind == TaskKind::kDurable && !world.autoscales)
     window = std::min(window, ahead + 1);
@@ -57,7 +59,7 @@ OutboxOptions outbox_options(const Graph& graph, TaskId id, Incarnation self, co
           .self = self,
           .credit_bytes = graph.credit_bytes,
           .window_epochs = window,
-          .output_of = outputs_by_channel(graph.tasks[id.value]),
+          .output_of = outputs_by_channel(spec),
           .spool = spool,
           .reports_fill = serves_views(graph)};
 }
@@ -66,12 +68,13 @@ OutboxOptions outbox_options(const Graph& graph, TaskId id, Incarnation self, co
 Task::Task(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken)
     : graph_(graph),
       id_(id),
+      circuit_spec_(graph.tasks[id.value].circuit ? std::optional(task_of_circuit(graph, id)) : std::nullopt),
       self_(self),
       world_(world),
       spool_(world.scratch),
       inbox_(specs(graph, spec().in), inbox_options(graph, spec(), self), this),
-      outbox_(specs(graph, channels_out(spec())), outbox_options(graph, id, self, world, &spool_), world.incarnations,
-              this),
+      outbox_(specs(graph, channels_out(spec())), outbox_options(graph, id, spec(), self, world, &spool_),
+              world.incarnations, this),
       commit_timer_(world.clock, &counters_.commits),
       woken_(std::move(woken)),
       out_channels_(channels_out(spec())),
@@ -121,7 +124,7 @@ void Task::record_start() {
 
 std::vector<Incarnation> Task::current_senders() const {
   std::vector<Incarnation> senders;
-  for (ChannelId in : spec().in) senders.push_back(world_.incarnations->current(graph_.channels[in.value].from));
+  for (ChannelId in : spec().in) senders.push_back(world_.incarnations->current(running_ends(graph_, in).from));
   return senders;
 }
 
@@ -129,14 +132,14 @@ io::Wake Task::step() {
   const int64_t begin_ns = world_.clock->now_ns();
   const int64_t before_ns = blocked_ ? begin_ns - left_ns_ : 0;
   const int64_t program_ns = program_works_ && !blocked_ ? begin_ns - left_ns_ : 0;
-  waited_ns_ = 0;
+  waited_ns_ = members_ns_ = 0;
   const io::Wake wake = turn();
   commit_timer_.end(inbox_.committed());
   counters_.blocked_ns.add(static_cast<uint64_t>(before_ns + waited_ns_));
   if (world_.scratch != nullptr) counters_.spilled_bytes.set(world_.scratch->written_bytes());
   left_ns_ = world_.clock->now_ns();
   RS_CHECK(left_ns_ >= begin_ns, "this clock never goes back");
-  counters_.busy_ns.add(static_cast<uint64_t>(program_ns + left_ns_ - begin_ns - waited_ns_));
+  counters_.busy_ns.add(static_cast<uint64_t>(program_ns + left_ns_ - begin_ns - waited_ns_ - members_ns_));
   blocked_ = outbox_.congested();
   return wake;
 }
@@ -211,7 +214,7 @@ io::Wake Task::turn() {
 }
 
 void Task::note_settled() {
-  if (!spec().outputs.empty()) counters_.settled.set(outbox_.acknowledged().value);
+  if (!spec().outputs.empty() || circuit_spec_) counters_.settled.set(outbox_.acknowledged().value);
 }
 
 void Task::dispatch(const Message& message) {
@@ -239,12 +242,12 @@ void Task::send(TaskId to, Incarnation incarnation, ChannelId channel, Connectio
 
 void Task::inbox_send(size_t in, Incarnation sender, ConnectionId connection, Body body) {
   ChannelId channel = spec().in[in];
-  send(graph_.channels[channel.value].from, sender, channel, connection, std::move(body));
+  send(running_ends(graph_, channel).from, sender, channel, connection, std::move(body));
 }
 
 void Task::outbox_send(size_t out, Incarnation receiver, ConnectionId connection, Body body) {
   ChannelId channel = out_channels_[out];
-  send(graph_.channels[channel.value].to, receiver, channel, connection, std::move(body));
+  send(running_ends(graph_, channel).to, receiver, channel, connection, std::move(body));
 }
 
 // A sink sends only to the quarantine, which is ahead of it if the sink's own output has gone back.

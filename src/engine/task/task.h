@@ -30,6 +30,9 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   virtual Status publish() { return Ok(); }
   virtual Chain* chain(size_t /*number*/) { return nullptr; }  // By chain_number(). Null if it has no such chain.
   const TaskCounters& counters() const { return counters_; }
+  // The same two for any task whose work this one does (engine/circuit/members.h).
+  virtual Chain* chain_of_member(TaskId /*member*/, size_t number) { return chain(number); }
+  virtual const TaskCounters& counters_of(TaskId /*member*/) const { return counters_; }
   TaskId id() const { return id_; }
   Incarnation incarnation() const { return self_; }
 
@@ -69,10 +72,11 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   void count_out(size_t out, const Chunk& chunk);    // `out` is the index of an out-channel.
   void fail(Status why);                             // the first one counts; reported at the end of the step
   std::vector<Incarnation> current_senders() const;  // from the meta store
-  const TaskSpec& spec() const { return graph_.tasks[id_.value]; }
+  const TaskSpec& spec() const { return circuit_spec_ ? *circuit_spec_ : graph_.tasks[id_.value]; }
 
   const Graph& graph_;
   const TaskId id_;
+  const std::optional<TaskSpec> circuit_spec_;  // From task_of_circuit(), if it runs one.
   const Incarnation self_;
   TaskWorld world_;
   Spool spool_;
@@ -82,6 +86,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   TaskCounters counters_;
   CommitTimer commit_timer_;
   int64_t waited_ns_ = 0;             // in this step, for who reads our output
+  int64_t members_ns_ = 0;            // Of this step, what the other members of its circuit have counted.
   bool program_works_ = false;        // when a step ends: until the next one
   std::vector<Incarnation> senders_;  // current when this incarnation started
   const std::function<void()> woken_;
@@ -106,7 +111,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   bool blocked_ = false;  // since then
 };
 
-// The kind that the spec asks for.
+// The kind that the spec asks for. REQUIRES: running_task() is the task itself.
 std::unique_ptr<Task> make_task(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
                                 std::function<void()> woken);
 }  // namespace rs

@@ -1,6 +1,7 @@
 // The world as one task sees it: whom it can tell something, what it is started with.
 #pragma once
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -66,6 +67,12 @@ struct RetryTime {
   bool endless = false;                 // The job's input has no end, so the default is to retry without limit.
 };
 
+// What a member of a circuit has in place of the fields with the same names in TaskWorld.
+struct MemberWorld {
+  Scratch* scratch = nullptr;
+  FormerStage former = {};
+};
+
 struct TaskWorld {
   io::Clock* clock;
   io::Directory* directory;
@@ -89,5 +96,6 @@ struct TaskWorld {
   bool rests = true;
   const KeyFilters* key_filters = nullptr;  // Null unless the job has joins and runs in one process.
   io::Runner* runner = nullptr;             // For a second thread of a source (E25). Without it, one thread does all.
+  std::map<TaskId, MemberWorld> members = {};  // If the task runs a circuit, it has at least its other members.
 };
 }  // namespace rs

@@ -92,7 +92,7 @@ class JobCleanup::Removal {
     if (deletes && record_.loads_from != Uuid()) remove_former(*job);
     for (uint32_t id = 0; id < job->graph.tasks.size() && has_ended(record_.state); ++id) {
       const TaskKind kind = job->graph.tasks[id].kind;
-      if (deletes && kind != TaskKind::kTransparent) remove_log(*job, TaskId(id));
+      if (deletes && has_own_log(job->graph, TaskId(id))) remove_log(*job, TaskId(id));
       if (kind != TaskKind::kSink || broken(Variant::kCleanedWithoutFence)) continue;
       if (writes_file(job->graph.tasks[id]))
         end_session(*job, *output_of(*job, TaskId(id)), TaskId(id));

@@ -227,8 +227,12 @@ void PlanUpdate::take_answers() {
 }
 
 ClusterSetting PlanUpdate::setting(size_t nodes) {
-  return {nodes, shipment_.value().tables, attempt_->inputs.found, std::bind_front(&PlanUpdate::inquire, this),
-          host_.deps().clock.wall_ns()};
+  return {nodes,
+          shipment_.value().tables,
+          attempt_->inputs.found,
+          std::bind_front(&PlanUpdate::inquire, this),
+          host_.deps().clock.wall_ns(),
+          host_.cluster_level() >= kLevel060};
 }
 
 Status PlanUpdate::plan(const SubmittedJob& job) {
@@ -292,6 +296,7 @@ Status PlanUpdate::amend(const SubmittedJob& job) {
     RS_ASSIGN_OR_RETURN(
         again, plan_cluster_update(amended, attempt.seen, request_, *requested_, setting(host_.living().size())));
     attempt.plan.job.former = again.job.former;
+    attempt.plan.job.former_circuits = again.job.former_circuits;
     attempt.plan.job.origins = again.job.origins;
     attempt.plan.job.first_fill = again.job.first_fill;
   }

@@ -54,6 +54,7 @@ Status LayoutChange::plan(const SubmittedJob& job) {
     planned_ = std::move(next);
   }
   planned_.former = seen_.next ? job.former : group_sizes(job.graph);  // a layout that never ran has no logs
+  planned_.former_circuits = seen_.next ? job.former_circuits : std::vector<uint32_t>();
   planned_.origins.clear();
   const size_t sources = planned_.graph.sources.size(), former_sources = planned_.former.at(0);
   if (sources != former_sources) {

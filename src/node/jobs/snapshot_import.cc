@@ -33,7 +33,7 @@ Status SnapshotImport::continue_job(JobSpec spec, SubmittedJob* job, JobRecord* 
   fix_parallelism(nullptr, 1, &spec);
   RS_ASSIGN_OR_RETURN(origins, continue_stages(old_, identity_of(spec, "/"), &job->graph));
   if (old_.epoch.value == 0) return Ok();
-  job->former = group_sizes(old_.graph);
+  set_former_layout(old_.graph, job);
   for (const std::optional<uint32_t> origin : origins) job->origins.push_back(origin.value_or(kNewGroup));
   record->layout = 2;
   record->begins_behind = old_.epoch;

@@ -53,8 +53,7 @@ void TaskLogListing::list(const SubmittedJob& job) {
   RS_CHECK(chains_.empty(), "the plan is read once");
   for (size_t process = 0; process < std::min(job.processes.size(), record_.processes.size()); ++process) {
     for (const TaskId task : job.processes[process]) {
-      const TaskKind kind = job.graph.tasks[task.value].kind;
-      if (kind != TaskKind::kSource && kind != TaskKind::kDurable) continue;
+      if (!has_own_log(job.graph, task) || job.graph.tasks[task.value].sink) continue;
       chains_.push_back(std::make_unique<files::LogChain>(
           host_.deps().files,
           files::LogChainOptions{log_name(job, record_.layout, task), record_.processes[process].incarnation},

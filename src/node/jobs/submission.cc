@@ -278,7 +278,7 @@ void Submission::plan() {
         snapshot_refused("a replication slot keeps no past changes, so regular snapshots could not be continued",
                          "omit --snapshot-every"));
   for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task)
-    if (job_.graph.tasks[task].kind != TaskKind::kTransparent) prepare(log_name(job_, record_.layout, TaskId(task)));
+    if (has_own_log(job_.graph, TaskId(task))) prepare(log_name(job_, record_.layout, TaskId(task)));
   give_own_directory(&job_);
   if (const auto added = add_shipment(shipment_, &job_, &record_.secret, &random); !added.ok())
     return finish(added.status());

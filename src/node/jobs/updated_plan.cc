@@ -297,6 +297,7 @@ class UpdatePlanner {
             .early_windows = has_early_windows(old) ||
                              (request_.emit_changes && (old.rules().emits_open_windows || !old.has_watermarks)),
             .gates = Gates::kAll,
+            .has_circuit = setting_.runs_circuits && serves_views(old) ? std::optional(true) : std::nullopt,
             .cluster = OnCluster{.output = parsed_.sink.is_view() ? output_name(parsed_.sink) : record_.output,
                                  .classic = old_.classic,
                                  .nodes = static_cast<uint32_t>(setting_.nodes),
@@ -329,7 +330,7 @@ class UpdatePlanner {
     job.header = header_;
     job.graph = plan.segments[0];
     job.processes = plan.processes;
-    job.former = group_sizes(old_.graph);
+    set_former_layout(old_.graph, &job);
     job.filled = change.filled;
     const size_t fill_logs =
         std::max<size_t>(change.filled.size(), record_.fill_logs);  // An earlier fill may have left some.

@@ -52,6 +52,7 @@ struct ClusterSetting {
   // the answer is not there, it fails, and the caller plans again later.
   std::function<StatusOr<AddedInput>(const JobSpec& job, size_t input, bool as_added)> resolve = nullptr;
   int64_t wall_ns = 0;
+  bool runs_circuits = false;  // All nodes can.
 };
 StatusOr<AddedInputs> find_added_inputs(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
                                         const RequestedJob& requested, const ClusterSetting& setting);

@@ -1,4 +1,5 @@
 #include "base/rules.h"
+#include "plan/lowering/circuits.h"
 #include "plan/plan.h"
 
 #include <algorithm>
@@ -35,6 +36,7 @@
 #include "plan/lowering/task_graph.h"
 #include "plan/lowering/time_flow.h"
 #include "plan/programs/beyond_line.h"
+#include "plan/query.h"
 #include "plan/sample/ends.h"
 #include "plan/stored/identity.h"
 #include "plan/syntax/spelling.h"
@@ -69,6 +71,7 @@ class Planner {
                               !options_.state};
     RS_ASSIGN_OR_RETURN(logical, bind_job(job_, binding));
     logical_ = std::move(logical);
+    wants_circuit_ = wants_circuit(job_, logical_, options_);
     const LogicalNode& sink = logical_.sink();
     plan_.notes.insert(plan_.notes.begin(), logical_.notes.begin(), logical_.notes.end());
     plan_.result = sink.layout.result;
@@ -84,6 +87,7 @@ class Planner {
     finish_segment(segment(std::move(sinks)), &plan_);
     for (size_t i = 0; i < plan_.segments.size() && carries_partitions(); ++i)
       std::ranges::move(carry_partitions(&plan_.segments[i], older_times_[i]), std::back_inserter(plan_.notes));
+    if (wants_circuit_) form_circuits(options_, &plan_);
     RS_CHECK(plan_.segments.size() == plan_.programs.size() + 1, "a program stands between two segments");
     return std::move(plan_);
   }
@@ -122,7 +126,7 @@ class Planner {
 
   PlannedSink lower_sink() {
     pipeline_ = job_.pipeline_of(node().stage);
-    add_converter(node(), options_.cores);
+    add_converter(node(), default_tasks());
     append_row_verbs(node().before);
     const VerbPtr& verb = node().verb;
     const bool collects = verb && verb->traits().stateful;  // It holds JSON records until their CSV header is known.
@@ -184,7 +188,7 @@ class Planner {
   void add_converter(const LogicalNode& owner, uint32_t tasks) {
     const VerbPtr& verb = owner.converter;
     if (verb == nullptr) return;
-    connect(TaskKind::kDurable, verb->traits().one_task != nullptr ? 1 : tasks,
+    connect(TaskKind::kDurable, verb->traits().one_task != nullptr || joins_circuit(verb) ? 1 : tasks,
             {{.routing = Routing::kHash, .combine = verb}}, "changes");
     for (const TaskId id : group()) {
       task(id).fold = verb;
@@ -314,7 +318,7 @@ class Planner {
       if (const VerbPtr& read = logical_.nodes[pipeline_].verb) append(read);
     }
     for (pipeline_ = 0; pipeline_ < job_.inputs(); ++pipeline_)
-      add_converter(logical_.nodes[pipeline_], options_.cores);
+      add_converter(logical_.nodes[pipeline_], default_tasks());
     pipeline_ = 0;
     return Ok();
   }
@@ -501,7 +505,11 @@ class Planner {
     }
   }
 
-  uint32_t task_count(const StageSpec& stage) const { return stage.parallel != 0 ? stage.parallel : options_.cores; }
+  bool joins_circuit(const VerbPtr& verb) const { return wants_circuit_ && emits_changes() && suits_circuit(verb); }
+  uint32_t default_tasks() const { return script_parallelism(job_) > 0 ? script_parallelism(job_) : options_.cores; }
+  uint32_t task_count(const StageSpec& stage) const {
+    return stage.parallel == 0 || (stage.by_default && script_parallelism(job_) > 0) ? default_tasks() : stage.parallel;
+  }
 
   // In revision 0, a task to which no key is hashed would have a clock without a watermark, and hold all windows open.
   uint32_t keyed_task_count(const StageSpec& stage) {
@@ -543,7 +551,9 @@ class Planner {
                                          "` takes each of them as a new row; for a result over the final values, ",
                                          final_result_advice(job_)));
     const bool written = stage.parallel != 0 && !stage.by_default;
-    const uint32_t count = traits.one_task || (traits.one_task_by_default && !written) ? 1 : keyed_task_count(stage);
+    const bool is_single =
+        traits.one_task != nullptr || (traits.one_task_by_default && !written) || joins_circuit(spec);
+    const uint32_t count = is_single ? 1 : keyed_task_count(stage);
     if (stage.is_join()) shorten_epochs();
     connect(TaskKind::kDurable, count, output, name);
     if (stage.is_join()) RS_RETURN_IF_ERROR(connect_right_input(stage, *spec));
@@ -747,6 +757,7 @@ class Planner {
   std::vector<Pipeline> pipelines_;  // By JobSpec::pipeline().
   size_t pipeline_ = 0;              // That of the current stage.
   size_t forks_ = 0;
+  bool wants_circuit_ = false;
   const std::vector<std::string> branch_ids_ = branch_ids(job_, "/");
   std::set<std::tuple<size_t, TaskId, uint32_t, uint64_t>> clock_sets_;  // Those in use, by segment, group and input.
   std::map<size_t, OlderTimes> older_times_;                             // By segment.

@@ -23,5 +23,6 @@ struct PlannedStage {
   Edge output = {};
   uint32_t group = 0;        // The number of its group of tasks. Clocks and converters have groups too.
   bool is_compiled = false;  // It comes from SQL, in whose words `text` describes it.
+  bool is_in_circuit = false;
 };
 }  // namespace rs

@@ -38,6 +38,7 @@ struct StoredQuery {
   std::string listed_text;
   QueryStart start;
   std::vector<DataType> tables;
+  uint32_t parallelism = 0;
 };
 
 template <class Copier>
@@ -293,6 +294,8 @@ void copy_fields(Copier& copier, StoredQuery& query, stored::Query& message) {
   RS_COPY_VALUE(query.start.micros, start_micros);
   RS_COPY_VALUE(query.start.seed, seed);
   RS_COPY_MESSAGES(query.tables, tables);
+  RS_COPY_VALUE(query.parallelism, parallelism);
+  copier.is_valid &= query.parallelism <= kMaxParallel;
 }
 
 namespace {
@@ -401,6 +404,7 @@ std::string encode_query(const QueryFacts& facts) {
   query.listed_text = facts.query->listed_text;
   query.start = facts.query->start;
   query.tables = facts.query->tables;
+  query.parallelism = facts.query->parallelism;
   stored::Query message;
   DefinitionCopier<true>().message(query, message);
   for (size_t i = 0; i < facts.operands.size(); ++i) {
@@ -429,7 +433,10 @@ Status decode_query(std::string_view bytes, JobSpec* job) {
   RS_RETURN_IF_ERROR(load_definition_part(&message, &query));
   std::vector<std::shared_ptr<const QueryScript>> scripts;
   for (QueryScript& script : query.scripts) scripts.push_back(std::make_shared<const QueryScript>(std::move(script)));
-  JobQuery types{.listed_text = query.listed_text, .start = query.start, .tables = std::move(query.tables)};
+  JobQuery types{.listed_text = query.listed_text,
+                 .start = query.start,
+                 .tables = std::move(query.tables),
+                 .parallelism = query.parallelism};
   for (const DataType& columns : query.sampled_types) types.sampled_types[columns.name] = columns.named("");
   facts.query = std::make_shared<const JobQuery>(std::move(types));
   for (auto& [script, origin] : query.origins) {

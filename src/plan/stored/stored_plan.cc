@@ -108,6 +108,9 @@ void copy_fields(Copier& copier, TaskSpec& task, stored::Task& message) {
   RS_COPY_VALUES(task.input_repair, input_repair);
   RS_COPY_VALUE(task.ends_early, ends_early);
   RS_COPY_VALUES(task.missed_slots, missed_slots);
+  uint32_t circuit = task.circuit.value_or(TaskId(0)).value;
+  RS_COPY_VALUE(circuit, circuit);
+  task.circuit = circuit == 0 ? std::nullopt : std::optional(TaskId(circuit));
 }
 
 template <class Copier>

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/time.h"
+#include "engine/circuit/members.h"
 #include "lifecycle/job_change.h"
 #include "lifecycle/rebuild.h"
 #include "plan/bind/lookup_tables.h"
@@ -27,6 +28,7 @@ class ChangingPlanner {
     options_.no_chain = random_.below(8) == 0;
     // A gate would hide an error that an operator causes and takes back within one epoch (R2).
     if (workload.knob("updates").low == 0) options_.gates = Gates::kNone;
+    has_circuits_ = workload.knob("circuits").low > 0;
     options_.sources = is_sequential_ ? 1 : options_.cores;
     credit_bytes_ = workload.knob("credit_bytes").draw(&random_);
     window_epochs_ = static_cast<uint32_t>(workload.knob("window_epochs").draw(&random_));
@@ -58,6 +60,8 @@ class ChangingPlanner {
 
  private:
   StatusOr<NextLayout> plan(const ChangingQuery& query, const ComparedJob* before) {
+    options_.has_circuit = has_circuits_ && random_.below(5) > 0;
+    options_.cut_seed = has_circuits_ && random_.coin() ? random_.next() : 0;
     RS_ASSIGN_OR_RETURN(job, parsed_job(query));
     std::vector<ResolvedInput> inputs(job.inputs(), {.files = {input_file(1)}});
     inputs[0].files = {input_file(0)};
@@ -116,6 +120,8 @@ class ChangingPlanner {
     const Status has_tables = read_lookup_tables(reader.directory.get(), &job);
     world_.crash(reader.id);
     RS_RETURN_IF_ERROR(has_tables);
+    for (auto& stage : job.stages)
+      if (options_.has_circuit == true) stage.parallel = 0;  // A number of tasks would prevent the circuit.
     fix_parallelism(nullptr, options_.cores, &job);
     return job;
   }
@@ -141,7 +147,7 @@ class ChangingPlanner {
   const std::vector<ChangeSpelling> spellings_;
   io::SimWorld& world_;
   io::SimRandom random_;
-  bool is_sequential_ = false;
+  bool is_sequential_ = false, has_circuits_ = false;
   PlanOptions options_;
   SourcePolicy policy_;
   uint64_t credit_bytes_ = 0;
@@ -180,7 +186,7 @@ Job make_changing_job(const Workload& workload, io::SimWorld* world, Verdict* ve
   Job job;
   job.graph = std::move(first->graph);
   job.identity = std::move(first->identity);
-  for (uint32_t task = 0; task < job.graph.tasks.size(); ++task) job.mortal.emplace_back(task);
+  job.mortal = running_tasks(job.graph);
   if (random.coin()) job.state_bytes = workload.knob("state_bytes").draw(&random);
   job.changes =
       std::make_shared<ChangingEnds>(query, draw_change_log(input, &random), planner->is_sequential(), world, verdict);

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/time.h"
 #include "connectors/tail/tail.h"
+#include "engine/circuit/members.h"
 #include "lifecycle/rebuild.h"
 #include "plan/plan.h"
 #include "plan/stored/stored_plan.h"
@@ -182,7 +183,7 @@ class TimedJobBuilder {
     job_.identity = std::move(first->identity);
     if (planner.rescales)
       job_.plan_again = [planner](const ComparedJob& before) mutable { return planner.plan_again(before); };
-    for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task) job_.mortal.emplace_back(task);
+    job_.mortal = running_tasks(job_.graph);
   }
 
   // Returns null unless the result depends on the epochs.

@@ -139,13 +139,18 @@ void Binder::apply_setting(const Statement& statement) {
   } else if (same_name(name.text, "max_recursion_rounds")) {
     if (!absl::SimpleAtoi(statement.text.text, &most_rounds_) || most_rounds_ > INT32_MAX)
       builder_.fail(statement.text.at, "expected a number of rounds", "write SET max_recursion_rounds = 100000");
+  } else if (same_name(name.text, "parallelism")) {
+    if (!absl::SimpleAtoi(statement.text.text, &result_.parallelism) || result_.parallelism == 0 ||
+        result_.parallelism > kMaxParallel)
+      builder_.fail(statement.text.at, absl::StrCat("expected a number of tasks from 1 to ", kMaxParallel),
+                    "write SET parallelism = 4");
   } else if (same_name(name.text, "timezone")) {
     set_time_zone(statement.text, &builder_);
   } else if (!same_name(name.text, "default_null_order") &&
              !same_name(name.text, "dialect")) {  // The parser has applied these.
     builder_.fail(name.at, "the setting `" + name.text + "` is not supported",
                   "the settings are TimeZone, dialect, state_ttl, idle_timeout, integer_division, default_null_order, "
-                  "max_recursion_rounds and enable_optimizer");
+                  "max_recursion_rounds, parallelism and enable_optimizer");
   }
 }
 

@@ -31,7 +31,8 @@ struct BoundScript {
   std::vector<Sink> sinks;  // Standard output can only be the last.
   bool explains = false, analyzes = false;
   std::vector<std::string> names, warnings;
-  std::vector<DataType> tables = {};  // See JobQuery::tables.
+  std::vector<DataType> tables = {};  // See JobQuery for these two.
+  uint32_t parallelism = 0;
 };
 
 // Runs a finite query while the script is being bound. Its one column has an x and a text in hexadecimal digits, and

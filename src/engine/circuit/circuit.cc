@@ -1,0 +1,180 @@
+#include "engine/circuit/circuit.h"
+
+#include <algorithm>
+#include <span>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "base/variants.h"
+#include "engine/circuit/members.h"
+
+namespace rs {
+namespace {
+constexpr uint64_t kCircuitPartBytes = 4U << 20;  // The changes are logged when they reach this size.
+
+using CircuitMembers = std::span<const std::unique_ptr<CircuitMember>>;
+
+CircuitMember* find_member(CircuitMembers members, TaskId id) {
+  const auto found = std::ranges::lower_bound(members, id, {}, &CircuitMember::id);
+  return found != members.end() && (*found)->id() == id ? found->get() : nullptr;
+}
+
+// The states of all members. A payload belongs to one member, and counts as one entry.
+class CircuitState final : public AggregateState {
+ public:
+  explicit CircuitState(CircuitMembers members) : members_(members) {}
+
+  Status fold(std::string_view bytes) override {
+    RS_ASSIGN_OR_RETURN(payload, decode_member_payload(bytes));
+    CircuitMember* const member = find_member(members_, payload.member);
+    if (member == nullptr) return make_error(ErrorId::kStateDamaged, "the log of a circuit names an unknown operator");
+    return member->state()->fold(payload.entries);
+  }
+  StatusOr<bool> snapshot_step(const Groups& sink) override {
+    CircuitMember& member = *members_[next_];
+    RS_ASSIGN_OR_RETURN(is_done, member_snapshot_step(member.id(), member.state(), sink));
+    if (is_done) next_ = (next_ + 1) % members_.size();
+    return is_done && next_ == 0;
+  }
+  size_t entry_bytes(std::string_view payload) const override { return payload.size(); }
+  size_t keys() const override { return sum(&AggregateState::keys); }
+  size_t bytes() const override { return sum(&AggregateState::bytes); }
+
+  void snapshot(const Groups& /*sink*/) const override {
+    RS_CHECK(false, "the snapshot of a circuit is taken in steps");
+  }
+  void finals(const Lines& /*sink*/) override {}
+  void track_changes(bool /*on*/) override {}
+  void take_changed(const Lines& /*sink*/) override {}
+
+ private:
+  size_t sum(size_t (AggregateState::*measure)() const) const {
+    size_t total = 0;
+    for (const auto& member : members_) total += (member->state()->*measure)();
+    return total;
+  }
+
+  const CircuitMembers members_;
+  size_t next_ = 0;  // The member whose state a snapshot is at.
+};
+}  // namespace
+
+Circuit::Circuit(const Graph& graph, const Host& host) : graph_(graph), host_(host), id_(host.spec.circuit.value()) {
+  for (const TaskId id : members_of(graph, id_)) {
+    const TaskSpec& spec = graph.tasks[id.value];
+    TaskCounters* const counters = id == id_ ? host.counters : &counters_[id];
+    counters->outputs = std::vector<OutputCounters>(spec.outputs.size());
+    Scratch* const scratch = id == id_ ? host.world.scratch : host.world.members.at(id).scratch;
+    if (spec.fold) members_.push_back(std::make_unique<CircuitMember>(graph, id, scratch, counters));
+  }
+  for (const auto& member : members_) connect(member.get());
+  for (const ChannelId channel : host.spec.in) inputs_.push_back(input_of(channel));
+  state_ = std::make_unique<CircuitState>(members_);
+}
+
+CircuitMember* Circuit::find(TaskId id) const { return find_member(members_, id); }
+
+// The member is null for the sink of a view, which gets no lines.
+Circuit::Input Circuit::input_of(ChannelId channel) const {
+  const TaskId to = graph_.channels[channel.value].to;
+  const std::vector<ChannelId>& in = graph_.tasks[to.value].in;
+  return {find(to), static_cast<size_t>(std::ranges::find(in, channel) - in.begin())};
+}
+
+void Circuit::connect(CircuitMember* member) {
+  std::vector<ChannelId> leaving;
+  for (const OutputSpec& output : host_.spec.outputs)
+    leaving.insert(leaving.end(), output.channels.begin(), output.channels.end());
+  for (const OutputSpec& output : graph_.tasks[member->id().value].outputs) {
+    for (const ChannelId channel : output.channels) {
+      const auto out = static_cast<size_t>(std::ranges::find(leaving, channel) - leaving.begin());
+      if (out < leaving.size()) {
+        member->add_receiver([this, out](Chunk chunk) { host_.outputs->made(out, std::move(chunk)); });
+        continue;
+      }
+      member->add_receiver([input = input_of(channel)](Chunk chunk) {
+        RS_CHECK(input.member != nullptr, "the operator of the views emits nothing");
+        input.member->receive(input.in, std::move(chunk));
+      });
+    }
+  }
+}
+
+Status Circuit::take_over(Incarnation reader, const std::function<void()>& woken, Spool* spool) {
+  if (!take_over_) take_over_ = std::make_unique<TakeOver>(CircuitLogs(host_.world.logs, reader, woken, spool));
+  for (TakeOver& progress = *take_over_; progress.member < members_.size(); ++progress.member) {
+    CircuitMember& member = *members_[progress.member];
+    const FormerStage& stage = member.id() == id_ ? host_.world.former : host_.world.members.at(member.id()).former;
+    if (!progress.state) progress.state.emplace(stage, host_.world.logs, reader, woken, spool, &progress.logs);
+    RS_RETURN_IF_ERROR(progress.state->fold_into(member.state()));
+    progress.state.reset();
+  }
+  take_over_.reset();
+  return Ok();
+}
+
+Chain* Circuit::chain(TaskId member, size_t number) {
+  CircuitMember* const found = find(member);
+  return found != nullptr ? found->chain(number) : nullptr;
+}
+
+const TaskCounters& Circuit::counters(TaskId member) const {
+  return member == id_ ? *host_.counters : counters_.at(member);
+}
+
+void Circuit::chunk(size_t in, Chunk chunk) { inputs_.at(in).member->receive(inputs_[in].in, std::move(chunk)); }
+
+void Circuit::discard() { RS_CHECK(false, "the task holds the open epoch of a circuit"); }
+
+void Circuit::seal() { changes_.clear(); }
+
+// All members run in the first epoch of an incarnation, in which an aggregate without a key emits its row (R5), and a
+// gate releases the result of a fill. They also run when the first copy of the input is complete (V3), and at the end.
+bool Circuit::has_work(CircuitMember* member, const ClosedEpoch& closed) const {
+  if (member->has_input() || member->is_in_epoch() || closed.final || was_filling_ != closed.is_filling) return true;
+  return member->deadline().epoch_micros <= closed.progress.epoch_micros && !broken(Variant::kCircuitIgnoresDeadlines);
+}
+
+StatusOr<bool> Circuit::step(CircuitMember* member, const ClosedEpoch& closed, uint64_t* step_bytes) {
+  if (broken(Variant::kCircuitLogsLastStep)) changes_.clear();
+  const int64_t begin_ns = host_.world.clock->now_ns();
+  StatusOr<bool> is_done = member->step(closed, host_.router.clocks(), &changes_, step_bytes);
+  if (member->id() == id_) return is_done;
+  const int64_t busy_ns = host_.world.clock->now_ns() - begin_ns;
+  counters_.at(member->id()).busy_ns.add(static_cast<uint64_t>(busy_ns));
+  members_ns_ += busy_ns;
+  return is_done;
+}
+
+// The members keep the parts of a large epoch until the last one has come (R1).
+StatusOr<bool> Circuit::run(const ClosedEpoch& closed, io::Wake* wake) {
+  if (closed.partial && !broken(Variant::kCircuitRunsEachPart)) return true;
+  for (uint64_t step_bytes = 0; next_ < members_.size();) {
+    if (step_bytes >= kChunkBytes) {
+      uint64_t changed_bytes = 0;
+      for (const Chunk& change : changes_) changed_bytes += change.bytes();
+      const bool ends_part = changed_bytes >= kCircuitPartBytes && !closed.partial;
+      if (!ends_part) wake->kind = io::Wake::Kind::kAgain;
+      return ends_part;
+    }
+    CircuitMember* const member = members_[next_].get();
+    RS_ASSIGN_OR_RETURN(is_done, has_work(member, closed) ? step(member, closed, &step_bytes) : true);
+    if (is_done) ++next_;
+  }
+  next_ = 0;
+  was_filling_ = closed.is_filling;
+  return true;
+}
+
+Status Circuit::note_durable() {
+  changes_.clear();
+  for (const auto& member : members_) RS_RETURN_IF_ERROR(member->note_durable(host_.world.events));
+  return Ok();
+}
+
+Deadline Circuit::deadline(const TimeProgress& /*progress*/) {
+  Deadline first;
+  for (const auto& member : members_) first = earliest(first, member->deadline());
+  return first;
+}
+}  // namespace rs
