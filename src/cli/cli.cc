@@ -215,6 +215,7 @@ int Commands::version() {
 
 int Commands::plan() {
   const std::unique_ptr<ResultDisplay> display = take_display();
+  invocation_.run.connect = cluster_connector(invocation_.run_cluster, invocation_.run_node, console_, backend_.client);
   auto plan = backend_.plan(invocation_.run);
   if (!plan.ok()) return fail(plan.status());
   if (!invocation_.run.state && invocation_.run.job.sink.is_view())
