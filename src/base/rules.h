@@ -221,8 +221,6 @@ struct Rules {
   bool joins_weighted_ranges = true;
   // In SQL, distinct counts and exact quantiles of live input are accumulators of one aggregate.
   bool accumulates_live_values = true;
-  // A window function on rows with weights evaluates a partition only from its first changed row on.
-  bool resumes_frames = true;
   // SQL answers count, min and max from the footers of Parquet files whose statistics are exact.
   bool reads_footer_totals = true;
 

@@ -150,7 +150,7 @@ struct TaskSpec {
   // In a source: those whose earlier rows cannot be read again, because a restore has restarted the input.
   std::vector<uint32_t> missed_slots = {};
   // If it is set, this is a member of a circuit (engine/circuit/circuit.h). The id is that of the circuit's last
-  // member, whose task runs all members and has their only log.
+  // operator, whose task runs all members and has their only log.
   std::optional<TaskId> circuit = {};
 };
 

@@ -132,7 +132,7 @@ void Circuit::seal() { changes_.clear(); }
 // gate releases the result of a fill. They also run when the first copy of the input is complete (V3), and at the end.
 bool Circuit::has_work(CircuitMember* member, const ClosedEpoch& closed) const {
   if (member->has_input() || member->is_in_epoch() || closed.final || was_filling_ != closed.is_filling) return true;
-  return member->deadline().epoch_micros <= closed.progress.epoch_micros && !broken(Variant::kCircuitIgnoresDeadlines);
+  return member->deadline().epoch_micros <= closed.progress.epoch_micros;
 }
 
 StatusOr<bool> Circuit::step(CircuitMember* member, const ClosedEpoch& closed, uint64_t* step_bytes) {
