@@ -8,6 +8,7 @@
 #include "lifecycle/continued_clocks.h"
 #include "lifecycle/start.h"
 #include "plan/bind/stream_key.h"
+#include "plan/query.h"
 
 namespace rs {
 namespace {
@@ -20,14 +21,16 @@ void keep_sizes_in_process(const OldJob& old, PlannedUpdate* update) {
   }
 }
 
-// A stage keeps the size that a rescale gave it, unless the update names another one or a range that excludes it.
+// A stage keeps the size that a rescale gave it, unless the update names or sets another, or a range that excludes it.
 // A filter without a number follows the stage before it. A member of a circuit gets no number, or it would leave it.
 void keep_sizes_on_cluster(const OldJob& old, bool is_classic, PlannedUpdate* update) {
   const std::vector<uint32_t> sizes = stage_sizes(old.graph);
   RS_CHECK(sizes.size() == old.stages.size(), "the old graph was planned from the old stages");
   for (size_t i = 0; i < update->job.stages.size(); ++i) {
     const std::optional<size_t> origin = update->change.stages.at(i);
-    if (!origin || (sizes[*origin] == 1 && has_circuit(update->plan.segments[0]))) continue;
+    if (!origin || script_parallelism(update->job) > 0 ||
+        (sizes[*origin] == 1 && has_circuit(update->plan.segments[0])))
+      continue;
     StageSpec& stage = update->job.stages[i];
     const bool same_number = stage.parallel == 0 || stage.parallel == old.stages[*origin].parallel;
     if (stage.parallel_most > 0 && !is_classic) {

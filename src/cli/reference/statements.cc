@@ -57,39 +57,39 @@ ReferenceGroup script_statements() {
 }
 
 ReferenceGroup script_settings() {
-  return {
-      .title = "Settings",
-      .entries = {
-          {"SET TimeZone = 'ZONE'", "Chooses the calendar of instants for the later statements.",
-           "SET TimeZone = 'America/Lima';\n"
-           "SELECT hour(min(ts)) FROM 'events.jsonl'"},
-          {"SET dialect = 'postgres'",
-           "Gives the later statements the meaning that they have in PostgreSQL. The default is 'rainstorm'.",
-           "SET dialect = 'postgres'; SELECT round(3.75 / 50, 2), 7 / 2 AS half"},
-          {"SET integer_division = true", "Makes / truncate the quotient of two integers.",
-           "SET integer_division = true; SELECT 7 / 2"},
-          {"SET default_null_order = 'ORDER'",
-           "Places nulls in ORDER BY. The orders are nulls_last (the default), nulls_first, "
-           "nulls_last_on_asc_first_on_desc (as in PostgreSQL) and nulls_first_on_asc_last_on_desc.",
-           "SET default_null_order = 'nulls_first';\n"
-           "SELECT path FROM 'events.jsonl' ORDER BY msg, ts LIMIT 1"},
-          {"SET max_recursion_rounds = N", "Lets WITH RECURSIVE take N rounds instead of 10,000.",
-           "SET max_recursion_rounds = 50000; SELECT 1"},
-          {"SET state_ttl = 'DURATION' | off",
-           "Makes live joins, aggregates and DISTINCT forget a key or a row after this time. CREATE VIEW name WITH "
-           "(state_ttl = 'DURATION') AS sets it for one query.",
-           "SET state_ttl = '1 day'; SELECT count(DISTINCT city) FROM 'sales.csv'"},
-          {"SET idle_timeout = 'DURATION' | off",
-           "Sets how long live windows and joins wait for a quiet input. It is also an option of a view.",
-           "SET idle_timeout = '10 seconds'; SELECT 1"},
-          {"SET parallelism = N",
-           "Gives each join and aggregate of the script N tasks. By default, one task computes all changing results.",
-           "SET parallelism = 4; SELECT count(DISTINCT city) FROM 'sales.csv'"},
-          {"SET enable_optimizer = false",
-           "Runs the script as it is written: filters and joins stay in their places, and unused columns are "
-           "computed. Use it to check whether a wrong answer comes from the optimizer.",
-           "SET enable_optimizer = false; SELECT count(*) FROM 'sales.csv'"},
-      }};
+  return {.title = "Settings",
+          .entries = {
+              {"SET TimeZone = 'ZONE'", "Chooses the calendar of instants for the later statements.",
+               "SET TimeZone = 'America/Lima';\n"
+               "SELECT hour(min(ts)) FROM 'events.jsonl'"},
+              {"SET dialect = 'postgres'",
+               "Gives the later statements the meaning that they have in PostgreSQL. The default is 'rainstorm'.",
+               "SET dialect = 'postgres'; SELECT round(3.75 / 50, 2), 7 / 2 AS half"},
+              {"SET integer_division = true", "Makes / truncate the quotient of two integers.",
+               "SET integer_division = true; SELECT 7 / 2"},
+              {"SET default_null_order = 'ORDER'",
+               "Places nulls in ORDER BY. The orders are nulls_last (the default), nulls_first, "
+               "nulls_last_on_asc_first_on_desc (as in PostgreSQL) and nulls_first_on_asc_last_on_desc.",
+               "SET default_null_order = 'nulls_first';\n"
+               "SELECT path FROM 'events.jsonl' ORDER BY msg, ts LIMIT 1"},
+              {"SET max_recursion_rounds = N", "Lets WITH RECURSIVE take N rounds instead of 10,000.",
+               "SET max_recursion_rounds = 50000; SELECT 1"},
+              {"SET state_ttl = 'DURATION' | off",
+               "Makes live joins, aggregates and DISTINCT forget a key or a row after this time. CREATE VIEW name WITH "
+               "(state_ttl = 'DURATION') AS sets it for one query.",
+               "SET state_ttl = '1 day'; SELECT count(DISTINCT city) FROM 'sales.csv'"},
+              {"SET idle_timeout = 'DURATION' | off",
+               "Sets how long live windows and joins wait for a quiet input. It is also an option of a view.",
+               "SET idle_timeout = '10 seconds'; SELECT 1"},
+              {"SET parallelism = N",
+               "Gives N tasks to each stage with state that need not keep an order. By default, one task computes all "
+               "changing results.",
+               "SET parallelism = 4; SELECT count(DISTINCT city) FROM 'sales.csv'"},
+              {"SET enable_optimizer = false",
+               "Runs the script as it is written: filters and joins stay in their places, and unused columns are "
+               "computed. Use it to check whether a wrong answer comes from the optimizer.",
+               "SET enable_optimizer = false; SELECT count(*) FROM 'sales.csv'"},
+          }};
 }
 
 ReferenceGroup table_clauses() {

@@ -6,6 +6,7 @@
 #include "engine/log/circuit_log.h"
 #include "engine/spill/scratch.h"
 #include "engine/task/fold_work.h"
+#include "engine/time/input_status.h"
 
 namespace rs {
 CircuitMember::CircuitMember(const Graph& graph, TaskId id, Scratch* scratch, TaskCounters* counters)
@@ -19,6 +20,8 @@ CircuitMember::CircuitMember(const Graph& graph, TaskId id, Scratch* scratch, Ta
       work_(make_fold_work(spec_, &chain_, scratch, nullptr, graph.job_id)) {
   RS_CHECK(work_->state() != nullptr, "the operators of a circuit have states");
   if (graph.quarantines_only_late_rows) router_.keep_only_late_rows();
+  router_.set_partition(
+      ChunkPartition{results_partition(spec_.circuit.value())});  // It is for a sink in a stream (T7).
   for (size_t i = 0; i < spec_.outputs.size(); ++i)
     output_of_.insert(output_of_.end(), spec_.outputs[i].channels.size(), i);
 }

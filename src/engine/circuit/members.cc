@@ -10,9 +10,10 @@ bool can_be_member(const Graph& graph, uint32_t id, TaskId last) {
   const bool is_alone = begins_group(task) && (id + 1 == graph.tasks.size() || begins_group(graph.tasks[id + 1]));
   if (!is_alone || last.value >= graph.tasks.size() || graph.tasks[last.value].circuit != last) return false;
   if (is_view_sink(task)) return id > last.value && task.in.size() == 1 && running_ends(graph, task.in[0]).from == last;
-  const auto follows_time = [](const OutputSpec& output) { return output.clock || output.carries_partitions; };
+  const auto has_clock = [](const OutputSpec& output) { return output.clock.has_value(); };
   return id <= last.value && task.kind == TaskKind::kDurable && task.fold && task.emit_changes &&
-         std::ranges::none_of(task.outputs, follows_time) && !receives_partitions(graph, task);
+         std::ranges::none_of(task.outputs, has_clock) && timing_of(task).kind == ResultTiming::Kind::kOther &&
+         !receives_partitions(graph, task);
 }
 }  // namespace
 

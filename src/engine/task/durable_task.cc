@@ -208,7 +208,7 @@ Status DurableTask::feed() {
   }
   if (holds_input()) work_->seal();
   describe_part(continues());
-  if (circuit_ == nullptr) router_.set_partition(time_.output_partition(partition));
+  router_.set_partition(time_.output_partition(partition));
   router_.set_clocks(time_.with_arrival(time_.clocks(partition, closing.epoch), closing.epoch));
   return Ok();
 }

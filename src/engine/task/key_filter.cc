@@ -77,7 +77,7 @@ KeyFilters::KeyFilters(const Graph& graph, const std::function<void()>& wake_sou
     const uint64_t left_inputs = inputs_feeding(left, graph, inputs_of_tasks);
     const uint64_t right_inputs = inputs_feeding(right, graph, inputs_of_tasks);
     inputs_of_tasks[index] = left_inputs | right_inputs;
-    if (task.right_from == 0) continue;
+    if (task.right_from == 0 || task.circuit) continue;  // A join of changing rows publishes no keys.
     if (begins_group(task)) {
       size_t tasks = 1;
       while (index + tasks < graph.tasks.size() && !begins_group(graph.tasks[index + tasks])) ++tasks;

@@ -48,6 +48,7 @@ SetClocks StageTime::clocks(const std::optional<ChunkPartition>& partition, cons
 
 uint64_t StageTime::own_results() const {
   RS_CHECK(timing_.kind != ResultTiming::Kind::kAtOnce, "other rows keep the partitions that they came with");
+  if (spec_.circuit) return results_partition(*spec_.circuit);
   return results_partition(TaskId(static_cast<uint32_t>(&spec_ - graph_.tasks.data()) - spec_.number));
 }
 

@@ -24,8 +24,7 @@ std::vector<bool> possible_members(const Graph& graph) {
   std::vector<bool> is_member(graph.tasks.size());
   const auto ignores_time = [&](const OutputSpec& output) {
     const TaskId receiver = graph.channels[output.channels.at(0).value].to;
-    return !output.clock && !output.carries_partitions &&
-           (is_member[receiver.value] || graph.tasks[receiver.value].sink);
+    return !output.clock && (is_member[receiver.value] || graph.tasks[receiver.value].sink);
   };
   const std::optional<TaskId> views = views_task(graph);
   for (size_t id = graph.tasks.size(); id-- > 0;) {

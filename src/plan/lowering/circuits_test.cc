@@ -46,6 +46,8 @@ TEST(Circuits, ChangingRowsAndViewsFormOneCircuit) {
   const std::string table = kChangingTable;
   EXPECT_EQ(circuit_text(plan_with_circuit(table + "by k | count > view:v")), "changes* count* views* sink*");
   EXPECT_EQ(circuit_text(plan_with_circuit(table + "by k | count > json:out changes=weights")), "changes* count* sink");
+  EXPECT_EQ(circuit_text(plan_with_circuit(table + "by k | count > json:stream:out changes=weights")),
+            "changes* count* sink");
   EXPECT_EQ(circuit_text(plan_with_circuit("json:tail:in | by k | count > view:v")), "3xcount changes* views* sink*");
 }
 
