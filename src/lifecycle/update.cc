@@ -21,16 +21,15 @@ void keep_sizes_in_process(const OldJob& old, PlannedUpdate* update) {
   }
 }
 
-// A stage keeps the size that a rescale gave it, unless the update names or sets another, or a range that excludes it.
-// A filter without a number follows the stage before it. A member of a circuit gets no number, or it would leave it.
+// A stage keeps the size that a rescale gave it, unless the update names another one or a range that excludes it.
+// A filter without a number follows the stage before it. SET parallelism and a circuit decide all sizes themselves.
 void keep_sizes_on_cluster(const OldJob& old, bool is_classic, PlannedUpdate* update) {
+  if (script_parallelism(update->job) > 0 || has_circuit(update->plan.segments[0])) return;
   const std::vector<uint32_t> sizes = stage_sizes(old.graph);
   RS_CHECK(sizes.size() == old.stages.size(), "the old graph was planned from the old stages");
   for (size_t i = 0; i < update->job.stages.size(); ++i) {
     const std::optional<size_t> origin = update->change.stages.at(i);
-    if (!origin || script_parallelism(update->job) > 0 ||
-        (sizes[*origin] == 1 && has_circuit(update->plan.segments[0])))
-      continue;
+    if (!origin) continue;
     StageSpec& stage = update->job.stages[i];
     const bool same_number = stage.parallel == 0 || stage.parallel == old.stages[*origin].parallel;
     if (stage.parallel_most > 0 && !is_classic) {
