@@ -78,7 +78,7 @@ TEST(CompileSql, KeepsTheEventTimesOfAnEarlierRevision) {
 TEST(CompileSql, NumbersTheValuesOfALiveQuantileOnlyInEarlierRevisions) {
   for (const uint32_t revision : {kRevision040, kRevision050, kCurrentRevision}) {
     const StatusOr<CompiledQuery> query = compile_script(
-        "CREATE TABLE t (k bigint, v bigint) FROM 'json:tail:t';"
+        "CREATE TABLE t (k bigint, v bigint) FROM 'json:tail:t changes=weights';"
         "COPY (SELECT k, median(v), sum(DISTINCT v) FROM t GROUP BY k) TO 'json:- changes=weights'",
         [](JobSpec*) { return SourceSize(); }, {.revision = revision});
     ASSERT_TRUE(query.ok()) << query.status();

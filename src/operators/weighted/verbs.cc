@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "engine/graph.h"
 #include "operators/aggregate/stats/aggregate_table.h"
@@ -27,6 +28,20 @@ bool is_valid_spec(const WeightedOver& spec) { return over::is_valid(spec.over);
 bool is_valid_spec(const TemporalFilter& spec) { return !spec.input.messages; }
 bool is_valid_spec(const auto&) { return true; }
 
+// Exact quantiles of one slot share the rows of the first of them. Two slots may be computed alike, so the fingerprints
+// of the slots do not tell this layout.
+std::string owners_of_rows(const WeightedStats& spec) {
+  const std::vector<Aggregation>& all = spec.stats.aggregations;
+  const auto may_share = [](const Aggregation& each) { return each.is_exact_quantile() && !each.is_distinct; };
+  std::string owners;
+  for (const Aggregation& each : all) {
+    const auto shares = [&](const Aggregation& other) { return may_share(other) && other.argument == each.argument; };
+    if (may_share(each)) put_varint(&owners, static_cast<uint64_t>(std::ranges::find_if(all, shares) - all.begin()));
+  }
+  return owners;
+}
+std::string owners_of_rows(const auto&) { return ""; }
+
 // The common base, by which a graph is known to have such verbs.
 struct TakesWeights {
   virtual ~TakesWeights() = default;
@@ -51,7 +66,7 @@ class WeightedVerb final : public VerbOf<Spec>, public TakesWeights {
     Spec spec = options();
     // Another time to live applies to the rows that come later.
     if constexpr (requires { spec.expiry_micros; }) spec.expiry_micros = std::min<int64_t>(spec.expiry_micros, 1);
-    return this->without_slots(std::move(spec));
+    return this->without_slots(std::move(spec)) + owners_of_rows(options());
   }
   Status check() const override {
     if (!is_valid_spec(options())) return make_error(ErrorId::kStateDamaged, "a verb of the stored plan is malformed");

@@ -28,6 +28,10 @@ bool share_input(const Call& a, const Call& b) {
   return (!a.is_distinct && !is_prepared(a)) || a.arguments.at(0) == b.arguments.at(0);
 }
 
+bool differ_in_fraction(const Call& a, const Call& b) {
+  return is_quantile(a) && !a.is_distinct && a.arguments.at(1) != b.arguments.at(1);
+}
+
 // An aggregate while its input is being prepared.
 struct GroupedCalls {
   RelationPtr input;
@@ -191,21 +195,14 @@ bool accumulates_live_values(const Relation& input, const std::vector<Output>& k
          });
 }
 
-// True if one aggregate can compute all calls on such input. To keep values, it takes appended rows as weighted ones,
-// which have no order, no sketches and no time to live.
-bool fit_one_live_aggregate(const std::vector<Call>& calls, const Relation& input, bool expires) {
-  const auto is_supported = [&input](const Call& call) {
-    return has_accumulator(call) &&
-           (!needs_distinct_values(call) || (input.is_live && !call.function.starts_with("arg_")));
+// True if one weighted aggregate should compute all calls. An update cannot extend it, but only rebuild it, so appended
+// rows have separate aggregates. Live windows have no other way to compute quantiles.
+bool fit_one_live_aggregate(const std::vector<Call>& calls, const RelationPtr& input) {
+  const auto is_supported = [](const Call& call) {
+    return has_accumulator(call) && !(needs_distinct_values(call) && call.function.starts_with("arg_"));
   };
-  const auto keeps_values = [](const Call& call) { return is_quantile(call) || needs_distinct_values(call); };
-  const auto differs_with_weights = [](const Call& call) {
-    return call.picks_by_order() || call.function == "list" || call.function == "string_agg" ||
-           call.function.starts_with("approx_");
-  };
-  if (!std::ranges::all_of(calls, is_supported)) return false;
-  return has_live_changes(input) ||
-         (!expires && (std::ranges::none_of(calls, keeps_values) || std::ranges::none_of(calls, differs_with_weights)));
+  return has_live_changes(*input) && std::ranges::all_of(calls, is_supported) &&
+         (input->has_windows || !reads_appended_rows({input}));
 }
 }  // namespace
 
@@ -228,7 +225,7 @@ RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, c
   for (const Output& key : keys)
     if (key.value.is_column() && !windows) windows = builder->facts(key.value.column).bounds;
   const bool accumulates = accumulates_live_values(*input, keys, *builder);
-  if (accumulates && fit_one_live_aggregate(calls, *input, builder->settings_at(at).ttl_micros.has_value()))
+  if (accumulates && fit_one_live_aggregate(calls, input))
     return accumulated({input, keys, in_one_piece(calls, windows, at, builder)}, at, builder);
   const auto needs_sorting = [](const Call& call) {
     return is_quantile(call) || call.function == kFirstEntriesCall || !call.order.empty();
@@ -239,13 +236,17 @@ RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, c
   if (builder->accumulates_values && !input->is_live && !input->has_changes && !input->has_windows &&
       std::ranges::all_of(calls, has_finite_accumulator))
     return builder->aggregate(input, keys, in_one_piece(calls, windows, at, builder), at);
+  // An update that adds a quantile must not discard the values of another.
+  const bool splits_fractions = accumulates && input->is_live && !input->has_changes;
   std::vector<GroupedCalls> groups = {{input, keys, {}}};
   // On live input, each piece would keep and join all results again for every change.
   const bool has_pieces = std::ranges::any_of(calls, [&](const Call& call) { return !share_input(calls[0], call); });
   for (const Call& call :
        windows || (input->is_live && has_pieces) ? in_one_piece(calls, windows, at, builder) : calls) {
-    auto group = std::ranges::find_if(
-        groups, [&](const GroupedCalls& each) { return each.calls.empty() || share_input(each.calls[0], call); });
+    auto group = std::ranges::find_if(groups, [&](const GroupedCalls& each) {
+      return each.calls.empty() ||
+             (share_input(each.calls[0], call) && !(splits_fractions && differ_in_fraction(each.calls[0], call)));
+    });
     if (group == groups.end()) {
       group = groups.insert(group, {input, {}, {}});
       for (const Output& key : keys) builder->define(key.value, &group->keys);

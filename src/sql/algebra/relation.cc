@@ -1,5 +1,6 @@
 #include "sql/algebra/relation.h"
 
+#include <algorithm>
 #include <set>
 
 #include "base/check.h"
@@ -72,6 +73,11 @@ std::vector<RelationPtr> in_dependency_order(const std::vector<RelationPtr>& roo
   std::vector<RelationPtr> order;
   for (const RelationPtr& root : roots) add_in_order(root, &seen, &order);
   return order;
+}
+
+bool reads_appended_rows(const std::vector<RelationPtr>& roots) {
+  return std::ranges::any_of(in_dependency_order(roots),
+                             [](const RelationPtr& step) { return step->is_live && !step->has_changes; });
 }
 
 std::map<const Relation*, int> count_consumers(const std::vector<RelationPtr>& roots) {

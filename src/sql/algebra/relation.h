@@ -195,6 +195,8 @@ void for_each_expr(Relation* relation, const std::function<void(Expr*)>& visit);
 Substitution definitions_of(const std::vector<Output>& outputs);
 // Returns each relation once, after all its inputs.
 std::vector<RelationPtr> in_dependency_order(const std::vector<RelationPtr>& roots);
+// True if some of their rows come from a live source without changes. Nothing keeps those rows for an update.
+bool reads_appended_rows(const std::vector<RelationPtr>& roots);
 // A root counts as one consumer.
 std::map<const Relation*, int> count_consumers(const std::vector<RelationPtr>& roots);
 

@@ -167,7 +167,7 @@ class JoinOrder {
 RelationPtr join_tables(const std::vector<RelationPtr>& tables, std::vector<Expr> conditions, uint32_t at,
                         PlanBuilder* builder) {
   RS_CHECK(!tables.empty(), "there is something to join");
-  if (tables.size() > 1 && may_order_by_keys(tables, conditions, at, *builder))
+  if (tables.size() > 1 && may_order_by_keys(tables, conditions, *builder))
     return join_by_keys(tables, std::move(conditions), at, builder);
   return JoinOrder(tables, std::move(conditions), builder).join_all(at);
 }

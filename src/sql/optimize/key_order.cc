@@ -11,7 +11,6 @@
 #include "base/check.h"
 #include "base/rules.h"
 #include "sql/algebra/unique_key.h"
-#include "sql/optimize/event_order.h"
 
 namespace rs::sql {
 namespace {
@@ -151,16 +150,14 @@ class KeyOrder {
 };
 }  // namespace
 
-// Two inputs that only append may be joined within a span of time, and one such input may have a time to live.
-bool may_order_by_keys(const std::vector<RelationPtr>& tables, const std::vector<Expr>& conditions, uint32_t at,
+// Only the joins keep appended rows, so an update that reordered them would lose those. The written order also decides
+// which of these rows a join may forget.
+bool may_order_by_keys(const std::vector<RelationPtr>& tables, const std::vector<Expr>& conditions,
                        const PlanBuilder& builder) {
   if (!builder.rules->orders_joins_by_keys || std::ranges::any_of(tables, &Relation::has_windows) ||
       std::ranges::any_of(conditions, uses_now))
     return false;
-  const auto appends = [&builder](const RelationPtr& table) { return table->is_live && only_appends(table, builder); };
-  const auto appending = std::ranges::count_if(tables, appends);
-  return std::ranges::count_if(tables, &Relation::is_live) > appending &&
-         appending <= (builder.settings_at(at).ttl_micros ? 0 : 1);
+  return std::ranges::any_of(tables, &Relation::is_live) && !reads_appended_rows(tables);
 }
 
 RelationPtr join_by_keys(const std::vector<RelationPtr>& tables, std::vector<Expr> conditions, uint32_t at,

@@ -5,8 +5,8 @@
 #include "sql/algebra/plan_builder.h"
 
 namespace rs::sql {
-// False if no rows change, or if the written order decides which rows a join may forget.
-bool may_order_by_keys(const std::vector<RelationPtr>& tables, const std::vector<Expr>& conditions, uint32_t at,
+// False if no rows change, if a live source only appends, or if the written order decides which rows a join may forget.
+bool may_order_by_keys(const std::vector<RelationPtr>& tables, const std::vector<Expr>& conditions,
                        const PlanBuilder& builder);
 
 // Joins on a unique key come first, those to filtered tables before others. Joins from the key of a table to the rows

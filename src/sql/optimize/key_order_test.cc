@@ -87,6 +87,13 @@ TEST(KeyOrder, KeepsTheWrittenOrderOfJoinsThatMayForget) {
             "join join log2 log1 buyers");
 }
 
+TEST(KeyOrder, KeepsTheWrittenOrderOfAppendedRows) {
+  const std::string joins = " l JOIN buyers ON l.a = buyers.id JOIN sellers ON l.b = sellers.id WHERE sellers.b = 1";
+  EXPECT_EQ(join_tree_of("SELECT count(*) FROM log1" + joins), "join join log1 buyers sellers");
+  EXPECT_EQ(join_tree_of("SELECT count(*) FROM (FROM log1 UNION ALL FROM bag)" + joins),
+            "join join log1 bag buyers sellers");
+}
+
 TEST(KeyOrder, KeepsTheWrittenOrderOfAnEarlierRevision) {
   const std::string query = absl::StrCat("SELECT count(*) FROM buyers, sellers, sales WHERE ", kSameLand);
   EXPECT_EQ(join_tree_of(query, kRevision050), "join join buyers sellers sales");
