@@ -33,7 +33,9 @@ std::optional<Decorrelated> pull_up_conditions(const RelationPtr& inner, const C
                                                PlanBuilder* builder) {
   if (!depends_on(*inner, outer)) return Decorrelated{inner, {}};
   const bool is_filter = inner->kind == Relation::Kind::kFilter;
-  const bool is_unnest = inner->kind == Relation::Kind::kUnnest && derives_keys(*builder);
+  // Only the copies of Binder::row_membership() pass. A list of the query, or what follows it, may fail on other rows.
+  const bool is_unnest =
+      inner->kind == Relation::Kind::kUnnest && derives_keys(*builder) && inner->outputs[0].value == both_booleans();
   if (!is_filter && ((inner->kind != Relation::Kind::kProject && !is_unnest) || own_values_use(*inner, outer)))
     return std::nullopt;
   std::optional<Decorrelated> found = pull_up_conditions(inner->input(), outer, allows_others, builder);
@@ -80,8 +82,10 @@ ColumnSet correlated_columns(const Relation& outer, const RelationPtr& inner, Pl
   std::ranges::set_intersection(available, inner->outer, std::inserter(shared, shared.end()));
   if (shared == inner->outer || !derives_keys(*builder)) return shared;
   const bool is_aggregate = inner->kind == Relation::Kind::kAggregate;
-  const bool takes_all =
-      !outer.outer.empty() || pull_up_conditions(is_aggregate ? inner->input() : inner, inner->outer, false, builder);
+  const RelationPtr& rows = is_aggregate ? inner->input() : inner;
+  const bool takes_all = pull_up_conditions(rows, inner->outer, false, builder)
+                             ? has_safe_outputs(*rows) && std::ranges::all_of(inner->calls, is_safe_call)
+                             : !outer.outer.empty();
   return takes_all ? inner->outer : shared;
 }
 
@@ -91,7 +95,8 @@ std::optional<RowsInRange> rows_in_range(const RelationPtr& outer, const Relatio
                                          PlanBuilder* builder) {
   constexpr double kPairsPerSortedRow = 8;
   if (!derives_keys(*builder) || !builder->may_wait_for_right(*outer) || !builder->may_wait_for_right(consumer) ||
-      own_values_use(consumer, columns) || !std::ranges::all_of(consumer.calls, has_running_form))
+      own_values_use(consumer, columns) || !std::ranges::all_of(consumer.calls, has_running_form) ||
+      !has_safe_outputs(*consumer.input()))
     return std::nullopt;
   std::optional<Decorrelated> rows = pull_up_conditions(consumer.input(), columns, true, builder);
   if (!rows || rows->others.size() != 1) return std::nullopt;
@@ -259,7 +264,8 @@ Decorrelated decorrelate_for_semi_join(const RelationPtr& outer, const RelationP
   if (builder->may_wait_for_right(*outer) && builder->may_wait_for_right(*inner)) {
     std::optional<Decorrelated> simple =
         pull_up_conditions(inner, correlated_columns(*outer, inner, builder), true, builder);
-    if (simple && (!simple->keys.empty() || simple->others.empty() || derives_keys(*builder)))
+    if (simple &&
+        (!simple->keys.empty() || simple->others.empty() || (derives_keys(*builder) && has_safe_outputs(*inner))))
       return *std::move(simple);
   }
   if (outer->is_live && inner->is_live && builder->rules->bounds_live_joins) {  // The verb can then forget its rows.

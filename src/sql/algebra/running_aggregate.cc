@@ -1,5 +1,6 @@
 #include "sql/algebra/running_aggregate.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "sql/algebra/comparisons.h"
@@ -20,6 +21,17 @@ Expr is_comparable(const Expr& bound, const Expr& of_subquery, Relation* over, P
     tests.push_back(is_not_null(test_expr("<", {bound, extreme})));
   }
   return all_of(std::move(tests));
+}
+
+// Keeps the rows that lie in the range of some row of the domain. An expression must not fail on any other.
+RelationPtr matched_rows(const Domain& domain, const RowsInRange& rows, uint32_t at, PlanBuilder* builder) {
+  std::vector<Expr> conditions;
+  for (const auto& [of_outer, of_inner] : rows.keys)
+    conditions.push_back(test_expr("=", {substituted(of_outer, domain.columns), of_inner}));
+  std::vector<Expr> operands = {substituted(rows.bound.left, domain.columns), rows.bound.right};
+  if (rows.bound.looks_back) std::swap(operands[0], operands[1]);
+  conditions.push_back(test_expr(rows.bound.is_strict ? "<" : "<=", std::move(operands)));
+  return builder->join(JoinKind::kSemi, rows.relation, domain.relation, std::move(conditions), at);
 }
 }  // namespace
 
@@ -55,14 +67,18 @@ Domain running_aggregate(const Domain& domain, const RowsInRange& rows, const st
   }
   Substitution columns = domain.columns;
   for (auto& [id, value] : columns) value = sides.add(value, {}, builder);
+  const RelationPtr input =
+      std::ranges::all_of(calls, is_safe_call) ? rows.relation : matched_rows(domain, rows, at, builder);
   over.inputs = {builder->unite(builder->project(domain.relation, sides.first),
-                                builder->project(builder->filter(rows.relation, known), sides.second), at)};
+                                builder->project(builder->filter(input, known), sides.second), at)};
   return {builder->filter(builder->make(std::move(over)), {test_expr("!=", {side, integer_expr(1)})}), columns};
 }
 
 // The rows of each key are numbered in that order, so the first of a range is the one with the least number.
 Domain first_row_in_range(const Domain& domain, RowsInRange rows, std::vector<SortKey> order, uint32_t at,
                           PlanBuilder* builder) {
+  if (!std::ranges::all_of(order, is_safe_operand, &SortKey::value))
+    rows.relation = matched_rows(domain, rows, at, builder);
   const Expr number = builder->new_column("row_number", types::kBigint);
   Relation over{.kind = Relation::Kind::kOver,
                 .at = at,

@@ -31,13 +31,17 @@ RelationPtr without_presentation(RelationPtr rows) {
 
 Expr is_positive(Expr count) { return test_expr(">", {std::move(count), integer_expr(0)}); }
 
-// Compares each wanted value with its column. Returns nothing unless the operands of each comparison are alike.
+// Compares each wanted value with its column. Returns nothing unless the operands of each comparison are alike,
+// and unless those that a condition or an earlier column could keep from some rows are safe.
 std::vector<Expr> column_comparisons(const std::string& sign, const std::vector<Expr>& wanted, const Table& rows,
                                      uint32_t at, PlanBuilder* builder) {
+  if (!derives_keys(*builder) || !has_safe_outputs(*rows.relation)) return {};
+  const bool is_guarded = wanted.size() > 1 || !rows.relation->outer.empty();
   std::vector<Expr> tests;
-  for (size_t i = 0; i < wanted.size() && derives_keys(*builder); ++i) {
+  for (size_t i = 0; i < wanted.size(); ++i) {
     const Expr& test = tests.emplace_back(written_call(sign, {wanted[i], rows.columns[i].value}, at, builder));
     if (builder->failed() || !test.is_call(sign) || !are_alike(test.arguments[0], test.arguments[1])) return {};
+    if (is_guarded && !std::ranges::all_of(test.arguments, is_safe_operand)) return {};
   }
   return tests;
 }
@@ -193,9 +197,9 @@ Expr Binder::row_membership(const std::vector<Expr>& equalities, const RelationP
         conditions.push_back(test_expr("is_null", {listed}));
         continue;
       }
-      const Expr copy = builder_.unnest(&candidates, numbers_below(2), types::kBigint, at);
+      const Expr has_value = builder_.unnest(&candidates, both_booleans(), types::kBoolean, at);
       conditions.push_back(
-          test_expr("=", {null_safe_key(wanted, builder_), null_safe_key(listed, builder_, is_positive(copy))}));
+          test_expr("=", {null_safe_key(wanted, builder_), null_safe_key(listed, builder_, has_value)}));
     }
     candidates = builder_.filter(candidates, std::move(conditions));
     found.push_back(is_positive(attach_calls(candidates, {{.function = "count"}}, at, block)[0]));

@@ -15,7 +15,7 @@ namespace {
 struct LinkedTables {
   std::array<size_t, 2> places = {};
   std::array<ColumnSet, 2> columns = {};
-  bool is_guarded = false;  // A key or an earlier condition may keep rows from it, on which it would fail.
+  bool is_guarded = false;  // Another condition may keep rows from it, on which it would fail.
 
   std::optional<size_t> side_of(const Expr& value) const {
     for (const size_t side : {0, 1})
@@ -39,9 +39,8 @@ std::optional<LinkedTables> tables_linked_by(const Expr& condition, const std::v
     link.columns[count++] = std::move(columns);
   }
   if (count < 2 || uses_now(condition)) return std::nullopt;
-  link.is_guarded = std::ranges::any_of(conditions, [&](const Expr& other) {
-    return &other != &condition && uses_only(other, both) && (&other < &condition || other.is_call("="));
-  });
+  link.is_guarded =
+      std::ranges::any_of(conditions, [&](const Expr& other) { return &other != &condition && uses_any(other, both); });
   return link;
 }
 
@@ -137,6 +136,8 @@ std::optional<ListSearch> search_of_values(const Expr& test, const PlanBuilder& 
   std::vector<Expr> values;
   for (size_t i = 1; i < test.arguments.size(); ++i) {
     if (!are_alike(wanted, test.arguments[i])) return std::nullopt;
+    // A distant date and its midnight would be two elements, and so give a pair twice.
+    if (is_dated(wanted.type) && !test.arguments[i].has_type(test.arguments[1].type.kind)) return std::nullopt;
     values.push_back(builder.keys().missing_as_null(without_collation(test.arguments[i])));
   }
   return ListSearch{wanted, call_expr("list_value", types::kAny, std::move(values)),
@@ -210,7 +211,9 @@ void unnest_searched_lists(std::vector<RelationPtr>* tables, std::vector<Expr>* 
     const Expr elements = wrapped("list_distinct", collated_like(wanted, search->list));
     const bool respells_nan = wanted.type.is_floating() && wanted.type.is_final();  // A list has it as NaN.
     const DataType type = wanted.is_call("collate") ? types::kText : respells_nan ? types::kDouble : types::kAny;
-    condition = test_expr("=", {wanted, collated_like(wanted, builder->unnest(&table, elements, type, table->at))});
+    Expr element = builder->unnest(&table, elements, type, table->at);
+    if (is_dated(wanted.type)) element = wrapped("distant_time", std::move(element));  // A list has it as a text.
+    condition = test_expr("=", {wanted, collated_like(wanted, std::move(element))});
   }
 }
 
