@@ -115,6 +115,11 @@ bool has_row_without_input(const Verb& verb) {
   return (total != nullptr && total->stats.keys.empty()) || (converter != nullptr && !converter->first_row.empty());
 }
 
+bool follows_watermark(const OperatorSpec& verb) {
+  const auto* const converter = options_of<UpsertsToWeights>(verb);
+  return converter != nullptr && converter->window_end.has_value();
+}
+
 bool takes_weights(const TaskSpec& task) {
   const auto* const join = dynamic_cast<const JoinVerb*>(task.fold.get());
   return join != nullptr ? join->spec.has_weights : dynamic_cast<const TakesWeights*>(task.fold.get()) != nullptr;

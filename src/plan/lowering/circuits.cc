@@ -71,9 +71,7 @@ bool wants_circuit(const JobSpec& job, const LogicalPlan& logical, const PlanOpt
 }
 
 bool suits_circuit(const OperatorSpecPtr& fold) {
-  if (fold == nullptr || !weighted::takes_weights({.fold = fold})) return false;
-  const auto* const converter = options_of<weighted::UpsertsToWeights>(*fold);
-  return converter == nullptr || !converter->window_end;
+  return fold != nullptr && weighted::takes_weights({.fold = fold}) && !weighted::follows_watermark(*fold);
 }
 
 void form_circuits(const PlanOptions& options, JobPlan* plan) {
