@@ -236,6 +236,8 @@ struct Rules {
   bool logs_results_once = true;
   // The operators on a new job's changing rows run in one task, unless the job asks for parallel tasks.
   bool has_circuits = true;
+  // Changing tables and served views keep their rows in binary (rows/formats/binary_row.h).
+  bool has_binary_rows = true;
   // A state stores its plan, and can therefore be repaired.
   bool stores_plan = true;
   // An update of a state may add branches, fuse `words` with an aggregate, and move plain lines to the row engine.

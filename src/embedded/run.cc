@@ -607,8 +607,8 @@ class EmbeddedRun {
     other.source = recognized.source;
     other.joined = recognized.joined;
     const JobSpec& job = state_ || resumed_ ? fixed_ : site_.job;
-    const EarlierPlans earlier{options_.snapshot ? &options_.snapshot->job.graph : nullptr,
-                               has_new_types_ ? std::string_view() : record_.plan};
+    const EarlierPlans earlier{options_.snapshot ? &options_.snapshot->job.graph : nullptr, record_.plan,
+                               has_new_types_};
     RS_ASSIGN_OR_RETURN(planned, plan_start(job, inputs_.resolved(), earlier, plan_options(job)));
     plan_ = std::move(planned);
     return check_further_quarantines();

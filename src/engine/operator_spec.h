@@ -11,6 +11,7 @@
 
 namespace rs {
 class Chain;
+struct TaskSpec;
 class KeyFilter;
 class Scratch;
 class StatefulOperator;
@@ -72,6 +73,9 @@ struct StatefulContext {
       {};               // Of the left and the right input of a join, if the job has such filters.
   uint32_t number = 0;  // The task's place in its group.
   uint64_t job_id = 0;  // See Graph.
+  // It is set if exactly the chain, the forks and the outputs of this task get the results. It is valid during the
+  // call.
+  const TaskSpec* task = nullptr;
 };
 
 // How an operator or its combiner uses its lines. From this, a columnar source learns what it need not read.

@@ -23,6 +23,7 @@
 #include "operators/ends/views/views.h"
 #include "operators/weighted/specs.h"
 #include "plan/group_graph.h"
+#include "plan/lowering/table_layouts.h"
 
 namespace rs {
 namespace {
@@ -730,6 +731,7 @@ Gates gates_to_keep(const Graph& graph) { return weighted::has_gate(graph) ? Gat
 
 StatusOr<JobChange> continue_job(const ComparedJob& before, const JobIdentity& identity, const ChangeOptions& options,
                                  Graph* after) {
+  keep_table_layouts(before.graph, match_inputs(before.identity, identity), after);
   const ComparedJob next{identity, *after};
   const bool rebuilds = rebuilds_states(before) || rebuilds_states(next);
   if (!rebuilds && options.history == History::kReplay)

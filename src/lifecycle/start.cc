@@ -6,6 +6,7 @@
 #include "engine/circuit/members.h"
 #include "engine/errors/added_quarantine.h"
 #include "lifecycle/rebuild.h"
+#include "plan/lowering/table_layouts.h"
 #include "plan/stored/stored_plan.h"
 
 namespace rs {
@@ -29,7 +30,12 @@ StatusOr<JobPlan> plan_start(const JobSpec& job, const std::vector<ResolvedInput
   }
   if (!earlier.of_state.empty()) {
     RS_ASSIGN_OR_RETURN(stored, decode_plan(earlier.of_state));
-    use_stored_tasks(std::move(stored.graph), &graph);
+    std::vector<std::optional<uint32_t>> same_inputs;
+    for (uint32_t input = 0; input < inputs.size(); ++input) same_inputs.emplace_back(input);
+    if (earlier.replaces_tasks)
+      keep_table_layouts(stored.graph, same_inputs, &graph);
+    else
+      use_stored_tasks(std::move(stored.graph), &graph);
   }
   return with_quarantines(std::move(plan), options);
 }

@@ -13,6 +13,7 @@ struct EarlierPlans {
   const Graph* of_snapshot = nullptr;
   // The job resumes with the tasks of this encoded StoredPlan, whatever the planner makes of it now.
   std::string_view of_state = {};
+  bool replaces_tasks = false;  // The job takes the planner's tasks instead, which must read the states of that plan.
 };
 
 // `inputs` has one element for each input of the job. Errors: those of plan_job() and decode_plan().

@@ -434,6 +434,7 @@ StatusOr<Catalog> Catalog::of(std::string database, views::Snapshot* snapshot) {
   };
   for (size_t number = 0; const views::Definition& view : catalog.views) {
     RS_ASSIGN_OR_RETURN(columns, views::columns_of(view));
+    catalog.layouts.push_back(views::layout_of(columns));
     const auto table = std::ranges::find(description.tables, view.name, &DataType::name);
     for (DataType& column : columns) {
       const DataType* const marked = table != description.tables.end() ? table->member(column.name) : nullptr;

@@ -40,6 +40,7 @@ struct Catalog {
 
   std::string database;
   std::vector<views::Definition> views;
+  std::vector<rows::RowLayout> layouts = {};  // One for each view.
   // The views come first, in their order. The tables of the catalog follow, and then those without rows.
   std::vector<sql::StoredTable> tables = {};
   std::vector<Relation> relations = {};  // The indexes come last.

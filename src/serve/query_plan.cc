@@ -10,10 +10,12 @@
 #include "connectors/range/range.h"
 #include "embedded/embedded.h"
 #include "embedded/journal/null_log.h"
+#include "engine/task/first_readers.h"
 #include "format/text/scan.h"
 #include "io/real/own_limits.h"
 #include "io/real/real.h"
 #include "pgwire/backend_start.h"
+#include "rows/program/pushdown.h"
 #include "rows/value/convert.h"
 #include "serve/inline_runner.h"
 #include "serve/seek.h"
@@ -39,6 +41,35 @@ StatusOr<JobPlan> plan_on_spools(const JobSpec& job) {
   const auto runs_program = [](const TaskSpec& task) { return task.program.has_value(); };
   if (plan.programs.empty() && std::ranges::none_of(plan.segments.at(0).tasks, runs_program)) return std::move(plan);
   return make_error(ErrorId::kQueryDenied, "a query on views cannot run a program");
+}
+
+// A dotted key may stand for a path, so a path of several steps uses all columns.
+void add_used_columns(const RowInput& reader, const rows::RowLayout& layout, std::vector<bool>* used) {
+  const auto paths = reader.program != nullptr ? rows::typed_paths(*reader.program, reader.results) : std::nullopt;
+  if (!paths || std::ranges::any_of(*paths, [](const JsonPath& path) { return path.size() > 1; }))
+    return used->assign(used->size(), true);
+  for (const JsonPath& path : *paths)
+    if (const std::optional<size_t> place = layout.place_of(path[0].name)) (*used)[*place] = true;
+}
+
+UsedColumns used_columns(const JobSpec& job, const Graph& graph, std::span<const sql::TableRead> reads,
+                         const Catalog& catalog) {
+  UsedColumns used;
+  for (const sql::TableRead& read : reads)
+    if (read.table < catalog.layouts.size()) used[read.table].resize(catalog.layouts[read.table].size());
+  for (uint32_t input = 0; input < job.inputs(); ++input) {
+    if (job.source_of(input).is_generated()) continue;
+    const size_t view = reads[std::stoul(job.source_of(input).paths.at(0).text)].table;
+    for (const RowInput& reader : first_readers(graph.tasks.at(0), input))
+      if (!reader.reads_table && used.contains(view)) add_used_columns(reader, catalog.layouts[view], &used[view]);
+  }
+  return used;
+}
+
+bool has_all_columns(const UsedColumns& all, const UsedColumns& some) {
+  return std::ranges::all_of(some, [&all](const auto& view) {
+    return std::ranges::equal(all.at(view.first), view.second, std::greater_equal());
+  });
 }
 
 // A result may be larger than its input, but a join must not fill the disk.
@@ -95,6 +126,8 @@ StatusOr<std::unique_ptr<QueryPlan>> QueryPlan::of(sql::DatabaseQuery query, con
   plan->catalog_ = catalog.version;
   RS_ASSIGN_OR_RETURN(job, plan_on_spools(plan->query_.job));
   plan->job_ = std::move(job);
+  if (!plan->query_.reads.empty())
+    plan->used_ = used_columns(plan->query_.job, plan->job_.segments[0], plan->query_.reads, catalog);
   const std::vector<TaskSpec>& tasks = plan->job_.segments[0].tasks;
   if (plan->query_.job.inputs() == 1 && tasks.size() == 2 && tasks[0].forks.empty() && tasks[1].chain.empty())
     plan->chain_.emplace(std::span<const OperatorSpecPtr>(tasks[0].chain), static_cast<Emitter*>(plan.get()));
@@ -132,7 +165,7 @@ std::vector<std::string> QueryPlan::explanation(const Catalog& catalog) const {
 StatusOr<std::unique_ptr<SpooledRows>> QueryPlan::run(Database* database, const Settings& settings,
                                                       std::span<const std::string> parameters) {
   RS_CHECK(parameters.empty() || is_chain() || !query_.needs_chain, "the rows keep their parameters");
-  TableReader reader(database, catalog_, settings, parameters);
+  TableReader reader(database, catalog_, settings, parameters, used_);
   if (!is_chain()) return run_on_copies(database, &reader);
   RS_ASSIGN_OR_RETURN(output, run_chain(database, &reader));
   return result_of(query_, std::move(output));
@@ -184,8 +217,12 @@ Status QueryPlan::feed_copy(const Database& database, const Spool& copy) {
 // error there is no result, because the whole query may never compute the value that has failed.
 std::optional<Spool> QueryPlan::run_part(Database* database, const sql::DatabaseQuery& part, const Spool* copy) {
   std::unique_ptr<QueryPlan>& plan = parts_[&part];
-  if (!plan) plan = of(part, database->catalog()).value_or(nullptr);
-  if (!plan || !plan->is_chain()) return std::nullopt;
+  if (!plan) {
+    sql::DatabaseQuery query = part;
+    query.reads = query_.reads;
+    plan = of(std::move(query), database->catalog()).value_or(nullptr);
+  }
+  if (!plan || !plan->is_chain() || !has_all_columns(used_, plan->used_)) return std::nullopt;
   plan->rows_ = 0;
   plan->output_ = database->new_spool(most_result_bytes(0));
   const Status status = copy != nullptr ? plan->feed_copy(*database, *copy) : plan->feed_range(*database);

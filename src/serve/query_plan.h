@@ -48,7 +48,8 @@ class QueryPlan final : Emitter {
   StatusOr<Spool> run_job(Database* database, std::vector<Spool> inputs) const;
 
   const sql::DatabaseQuery query_;
-  uint64_t catalog_ = 0;                                                   // The version for which it was compiled.
+  uint64_t catalog_ = 0;  // The version for which it was compiled.
+  UsedColumns used_;
   JobPlan job_;                                                            // Its files have no sizes yet.
   std::map<const sql::DatabaseQuery*, std::unique_ptr<QueryPlan>> parts_;  // Each is planned at its first use.
   std::optional<Chain> chain_;

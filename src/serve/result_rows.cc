@@ -26,7 +26,8 @@ class Subscription final : public ResultRows {
       : database_(*database),
         view_(view),
         id_(database->catalog().views[view].id),
-        catalog_(database->catalog().version_of_views) {
+        catalog_(database->catalog().version_of_views),
+        layout_(database->catalog().layouts[view]) {
     for (const DataType& column : database->catalog().tables[view].columns)
       readers_.emplace_back(JsonPath{{column.name}});
   }
@@ -70,8 +71,8 @@ class Subscription final : public ResultRows {
   }
 
  private:
-  static Status add(uint64_t epoch, int64_t weight, std::string_view row, Spool* spool) {
-    return spool->append(absl::StrCat(epoch, " ", weight, " ", absl::string_view(row.data(), row.size()), "\n"));
+  Status add(uint64_t epoch, int64_t weight, std::string_view row, Spool* spool) const {
+    return spool->append(absl::StrCat(epoch, " ", weight, " ", layout_.json_of(row), "\n"));
   }
 
   // V6: a view that replaces this one with the same columns continues its changes.
@@ -120,6 +121,7 @@ class Subscription final : public ResultRows {
   Database& database_;
   size_t view_;
   uint64_t id_, catalog_;
+  const rows::RowLayout layout_;
   std::deque<rows::JsonReader> readers_;
   rows::Arena arena_;
   std::optional<SpooledRows> lines_;

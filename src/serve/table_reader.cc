@@ -19,8 +19,8 @@ constexpr size_t kBlockBytes = 32u << 10;
 bool is_stale_plan(const Status& error) { return error == absl::AbortedError(kStalePlan); }
 
 TableReader::TableReader(Database* database, uint64_t catalog, const Settings& settings,
-                         std::span<const std::string> parameters)
-    : database_(*database), catalog_(catalog), settings_(settings) {
+                         std::span<const std::string> parameters, const UsedColumns& used)
+    : database_(*database), catalog_(catalog), settings_(settings), used_(used) {
   for (size_t number = 1; number <= parameters.size(); ++number)
     absl::StrAppend(&members_, ",\"", sql::parameter_member(number), "\":", parameters[number - 1]);
   members_ += "}\n";
@@ -42,22 +42,26 @@ Status TableReader::take_snapshot() {
 
 Status TableReader::read(const sql::TableRead& table, size_t first_block_bytes, const Take& take) {
   RS_RETURN_IF_ERROR(take_snapshot());
-  std::string lines;
+  const std::vector<rows::RowLayout>& layouts = database_.catalog().layouts;
+  const std::vector<bool>* const used = table.table < layouts.size() ? &used_.at(table.table) : nullptr;
+  TextBuffer lines;
   Status status;
   bool has_enough = false;
   size_t block_bytes = first_block_bytes;
   RS_RETURN_IF_ERROR(visit_rows(table, [&](std::string_view, const views::CountedRow& counted) {
     for (int64_t copy = 0; copy < counted.count && status.ok() && !has_enough; ++copy) {
-      const std::string_view open = counted.row.substr(0, counted.row.size() - 1);
-      lines.append(open).append(members_, open.size() == 1 && !values_.empty() ? 1 : 0);
+      const size_t begin = lines.size();
+      used != nullptr ? layouts[table.table].put_json(counted.row, &lines, used) : void(lines.append(counted.row));
+      lines.cut(lines.size() - 1);
+      lines.append(std::string_view(members_).substr(lines.size() == begin + 1 && !values_.empty() ? 1 : 0));
       if (lines.size() < block_bytes) continue;
-      status = take(lines, &has_enough);
+      status = take(lines.view(), &has_enough);
       lines.clear();
       block_bytes = kBlockBytes;
     }
     return status.ok() && !has_enough;
   }));
-  return status.ok() && !lines.empty() ? take(lines, &has_enough) : status;
+  return status.ok() && !lines.empty() ? take(lines.view(), &has_enough) : status;
 }
 
 Status TableReader::visit_rows(const sql::TableRead& table, const views::Snapshot::VisitRow& visit) {

@@ -1,6 +1,7 @@
 // Finds the rows that a query needs of its tables, all at one epoch. It belongs to one thread.
 #pragma once
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -11,11 +12,15 @@
 #include "sql/database.h"
 
 namespace rs::serve {
+// For each view that a query reads, by its place in the catalog: whether the query uses each of its columns.
+using UsedColumns = std::map<size_t, std::vector<bool>>;
+
 class TableReader {
  public:
   // `catalog` is the version for which the query was compiled. Each row gets the parameters, which are JSON, as
-  // members.
-  TableReader(Database* database, uint64_t catalog, const Settings& settings, std::span<const std::string> parameters);
+  // members, and may lack the columns that are not used. Those must outlive the reader.
+  TableReader(Database* database, uint64_t catalog, const Settings& settings, std::span<const std::string> parameters,
+              const UsedColumns& used);
 
   // Passes on blocks of lines until `take` fails, or sets *has_enough.
   using Take = std::function<Status(std::string_view lines, bool* has_enough)>;
@@ -41,6 +46,7 @@ class TableReader {
   Database& database_;
   const uint64_t catalog_;
   const Settings& settings_;
+  const UsedColumns& used_;
   std::string members_;  // It replaces the closing brace of each row.
   rows::Arena arena_;
   std::vector<rows::Value> values_;

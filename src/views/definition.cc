@@ -18,6 +18,12 @@ StatusOr<std::vector<DataType>> columns_of(const Definition& view) {
   return make_error(ErrorId::kStateDamaged, "the definition of the view " + view.name + " is malformed");
 }
 
+rows::RowLayout layout_of(const std::vector<DataType>& columns) {
+  std::vector<std::string> names;
+  for (const DataType& column : columns) names.push_back(column.name);
+  return rows::RowLayout(names);
+}
+
 Status check_view_name(std::string_view name) {
   const auto is_special = [](char c) { return c == '/' || static_cast<unsigned char>(c) < ' '; };
   if (name.empty() || name.size() > kMaxNameBytes || std::ranges::any_of(name, is_special))

@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "format/data_type.h"
+#include "rows/formats/binary_row.h"
 
 namespace rs::views {
 constexpr size_t kMaxIndexes = 16;    // Of one view.
@@ -38,7 +39,8 @@ struct Definition {
 
 // Returns the columns of a definition that was read from a plan or a file. Errors: kStateDamaged.
 StatusOr<std::vector<DataType>> columns_of(const Definition& view);
-Status check_view_name(std::string_view name);  // Errors: kBadSink.
+rows::RowLayout layout_of(const std::vector<DataType>& columns);  // That of the view's binary rows.
+Status check_view_name(std::string_view name);                    // Errors: kBadSink.
 
 template <class Fields>
 void fields_of(Index& index, Fields& f) {

@@ -33,8 +33,12 @@ void fields_of(FollowCursor& cursor, Fields& f) {
 
 class PageWriter {
  public:
-  PageWriter(Snapshot* snapshot, size_t view, size_t page_bytes, FollowCursor cursor)
-      : snapshot_(*snapshot), view_(view), page_bytes_(page_bytes), cursor_(std::move(cursor)) {}
+  PageWriter(Snapshot* snapshot, size_t view, rows::RowLayout layout, size_t page_bytes, FollowCursor cursor)
+      : snapshot_(*snapshot),
+        layout_(std::move(layout)),
+        view_(view),
+        page_bytes_(page_bytes),
+        cursor_(std::move(cursor)) {}
 
   Status write(const Definition& view, storage::ViewPage* page) {
     const Header& header = snapshot_.header();
@@ -64,7 +68,8 @@ class PageWriter {
   }
 
  private:
-  void add_message(std::string_view row, int64_t copy, bool exists) {
+  void add_message(std::string_view stored_row, int64_t copy, bool exists) {
+    const std::string row = layout_.json_of(stored_row);
     std::string hash;
     put_row_hash(row, &hash);
     absl::StrAppend(&lines_, R"({"key":")", absl::WebSafeBase64Escape(hash), copy, R"(","value":)");
@@ -111,6 +116,7 @@ class PageWriter {
   }
 
   Snapshot& snapshot_;
+  const rows::RowLayout layout_;
   const size_t view_, page_bytes_;
   FollowCursor cursor_;
   std::string lines_;
@@ -138,7 +144,8 @@ StatusOr<storage::ViewPage> read_view_page(io::SortedFileReader* file, const sto
                                    cursor.row_key.size() + table_prefix(0, 0).size() > io::kMaxSortedKeyBytes))
     return make_error(ErrorId::kApiRequest, "the cursor in the view " + request.view + " is malformed");
   RS_RETURN_IF_ERROR(snapshot.check_has_result(*view));
-  RS_RETURN_IF_ERROR(PageWriter(&snapshot, *view, page_bytes, std::move(cursor)).write(views[*view], &page));
+  RS_RETURN_IF_ERROR(
+      PageWriter(&snapshot, *view, layout_of(columns), page_bytes, std::move(cursor)).write(views[*view], &page));
   return page;
 }
 }  // namespace rs::views

@@ -51,7 +51,7 @@ bool is_value_part(std::string_view part);  // It stands for a value of the colu
 std::string_view last_part_before_null();
 void put_row_hash(std::string_view row, std::string* key);
 
-// A row is a JSON object, which may occur several times.
+// A row is a JSON object or its binary form (layout_of()), and may occur several times.
 struct CountedRow {
   int64_t count = 0;
   std::string_view row;

@@ -83,7 +83,10 @@ void Writer::put_key(size_t view, size_t index, std::string_view row, std::strin
   *key = table_prefix(view, index);
   for (const uint32_t column : of.orders[index]) {
     rows::Value value;
-    of.readers[column].member(rows::Value::of_json(row), &arena_, &value);
+    if (rows::is_binary_row(row))
+      value = rows::RowLayout::member(row, column, &arena_);
+    else
+      of.readers[column].member(rows::Value::of_json(row), &arena_, &value);
     put_key_part(of.columns[column], value, key);
   }
   put_row_hash(row, key);

@@ -22,7 +22,7 @@ struct Update {
   bool is_snapshot = false;        // The rows are all those up to the epoch, and not its changes.
   bool is_fill = false;            // The rows are those of new views (V5). The members above are not used.
   std::vector<uint64_t> ids = {};  // Of views. The rows of a view that no longer exists are ignored.
-  std::string_view lines = {};  // Each has an index into `ids`, a weight and a JSON object, with spaces between them.
+  std::string_view lines = {};     // Each has an index into `ids`, a weight and a row, with spaces between them.
 };
 void put_update(const Update& update, std::string* out);
 StatusOr<Update> read_update(std::string_view bytes);  // The result refers to the bytes. Errors: kStateDamaged.

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/rules.h"
 #include "connectors/external/csv_layout.h"
+#include "engine/task/first_readers.h"
 #include "format/table/table_view.h"
 #include "rows/program/lookup_table.h"
 
@@ -28,20 +29,6 @@ void add_reader(const RowInput& input, ScanPlan* plan) {
     if (std::any_of(first, end, [&](const auto& place) { return (*plan->paths)[place.second] == path; })) continue;
     places.emplace(path[0].name, places.size());
     plan->paths->push_back(path);
-  }
-}
-
-void add_readers(const TaskSpec& task, uint32_t fork, ScanPlan* plan) {
-  for (const OperatorSpecPtr& spec : chain_of(task, chain_number(0, fork))) {
-    const RowInput input = spec->row_input();
-    if (!input.reads_table) return add_reader(input, plan);
-    plan->directories = parse_schema(input.directories).value_or(DataType());
-  }
-  for (uint32_t next = fork + 1; next <= task.forks.size(); ++next)
-    if (task.forks[next - 1].input == 0 && task.forks[next - 1].from == fork) add_readers(task, next, plan);
-  for (const OutputSpec& output : task.outputs) {
-    if (!output.refused && output.input == 0 && output.fork == fork)
-      add_reader(output.combine ? output.combine->row_input() : RowInput(), plan);
   }
 }
 
@@ -77,7 +64,12 @@ ScanPlan plan_scan(const TaskSpec& task, const Graph& graph) {
         (end.ok() ? table_layout_of(*end) : decode_table_layout(graph.source.config)).value_or(FileLayout()).reading;
   }
   plan.has_quarantine = std::ranges::any_of(task.outputs, &OutputSpec::refused) || !task.repairs.empty();
-  add_readers(task, 0, &plan);
+  for (const RowInput& input : first_readers(task)) {
+    if (input.reads_table)
+      plan.directories = parse_schema(input.directories).value_or(DataType());
+    else
+      add_reader(input, &plan);
+  }
   if (graph.rules().reads_footer_totals && plan.paths && plan.programs.size() == 1)
     plan.totals = wanted_totals(*plan.paths);
   return plan;

@@ -158,6 +158,7 @@ class Chain {
   Status process_chunk(const Chunk& chunk);  // kLines or kKeyed
 
   void pass_errors(const RowErrors& errors) const;  // See ChunkRouter. The chain of a task has one as its end.
+  bool has_router() const { return router_ != nullptr; }
   size_t size() const { return links_.size(); }
   // Shows the observer each batch that enters the operator at `position`, or that leaves the last one if that is
   // size(). It replaces the previous one there, and null removes it. A chain without observers does no work for them.

@@ -18,6 +18,7 @@ std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* ch
   if (filters != nullptr) context.key_filters = {filters->of(spec.in.front()), filters->of(spec.in.back())};
   context.number = spec.number;
   context.job_id = job_id;
+  if (chain->has_router() && spec.repairs.empty()) context.task = &spec;
   return spec.fold->make_stateful(context);
 }
 

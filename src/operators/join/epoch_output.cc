@@ -20,6 +20,13 @@ void EpochOutput::flush_lines() {
   lines_.clear();
 }
 
+void EpochOutput::emit_block(std::string_view lines, const TypedRows& rows, size_t bytes) {
+  flush_lines();
+  const Run all{0, static_cast<uint32_t>(lines.size())};
+  if (status_.ok()) status_ = chain_->process(Batch{.text = lines, .runs = {&all, 1}, .typed = &rows});
+  step_bytes_ += bytes;
+}
+
 StatusOr<bool> EpochOutput::end_step(const StatusOr<bool>& done, Epoch epoch, io::Wake* wake) {
   flush_lines();
   step_bytes_ = 0;

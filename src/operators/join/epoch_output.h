@@ -19,6 +19,8 @@ class EpochOutput {
     lines_.push_back('\n');
     if (lines_.size() >= kChunkBytes) flush_lines();
   }
+  // Emits typed rows after the lines so far. `bytes` is their size, which counts towards the step.
+  void emit_block(std::string_view lines, const TypedRows& rows, size_t bytes);
   std::string* entry();  // The caller appends one whole entry.
 
   // True if run() should return, so that the task can pass on what has been emitted.

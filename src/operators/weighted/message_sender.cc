@@ -1,5 +1,6 @@
 // Reads the change messages of a source (docs/internals/formats/changes.md), and sends an upsert or a deletion for
 // each.
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <span>
@@ -17,6 +18,7 @@
 #include "operators/weighted/operators.h"
 #include "operators/weighted/typed_key.h"
 #include "operators/weighted/upsert_values.h"
+#include "rows/formats/binary_row.h"
 #include "rows/value/convert.h"
 #include "rows/value/times.h"
 
@@ -45,7 +47,8 @@ class MessagePaths {
     std::vector<Time> times = {};  // The best comes first.
   };
 
-  MessagePaths(const MessageFormat& format, bool uses_times) : uses_times_(uses_times) {
+  MessagePaths(const MessageFormat& format, bool uses_times, const std::vector<std::string>& layout)
+      : uses_times_(uses_times) {
     const JsonPath root = format.has_envelope ? JsonPath{{"value"}} : JsonPath();
     if (format.has_envelope) {
       key = add({}, "key");
@@ -55,6 +58,9 @@ class MessagePaths {
       copies = add({}, "copies");
       if (uses_times) times = {{add({}, "time")}};
     }
+    members = all.size();
+    for (const std::string& name : layout)
+      all.emplace_back(format.is_debezium() ? below(root, "after") : root).push_back({name});
     if (!format.is_debezium()) return;
     schema = add(root, "schema");
     payloads = {payload_at(root, format), payload_at(below(root, "payload"), format)};
@@ -62,6 +68,7 @@ class MessagePaths {
 
   std::vector<JsonPath> all;
   size_t key = 0, control = 0, value = 0, kept = 0, copies = 0, schema = 0;
+  size_t members = 0;  // The first of the paths to the names of the layout, in a row without a schema.
   std::vector<Time> times;
   std::array<Payload, 2> payloads;  // Without and with a schema beside it.
 
@@ -91,14 +98,16 @@ class MessagePaths {
 
 class MessageSender final : public joins::RowSender {
  public:
-  MessageSender(const KeyedRows& input, bool uses_keys, bool uses_times, const std::string& key_types)
+  MessageSender(const KeyedRows& input, bool uses_keys, bool uses_times, const std::string& key_types,
+                const std::vector<std::string>& layout)
       : RowSender(input.program),
         format_(input.messages.value()),
         uses_keys_(uses_keys),
-        paths_(format_, uses_times),
+        paths_(format_, uses_times, layout),
         scanner_(paths_.all),
         types_(format_.debezium == MessageFormat::Debezium::kAllTypes),
-        typed_key_(key_types) {
+        typed_key_(key_types),
+        layout_(layout) {
     RS_CHECK(format_.has_envelope || (format_.is_debezium() && !format_.key.empty()), "a message has a key");
   }
 
@@ -183,7 +192,14 @@ class MessageSender final : public joins::RowSender {
     if (!typed_key_.has_types()) return true;
     const bool is_decoded = kind_at(paths_.schema) == SpanKind::kObject &&
                             types_.decode(text_at(paths_.schema), text_at(row.whole), &decoded_for_key_).ok();
-    key_.assign(typed_key_.of_row(is_decoded ? decoded_for_key_ : text_at(row.whole)));
+    key_values_.clear();
+    key_arena_.clear();
+    for (const size_t path : row.key)
+      key_values_.push_back(rows::read_json_token(kind_at(path), text_at(path), &key_arena_));
+    const bool is_within_row =
+        std::ranges::all_of(row.key, [this](size_t path) { return scanner_.found(path).nested; });
+    key_.assign(!is_decoded && is_within_row ? typed_key_.of_values(key_values_)
+                                             : typed_key_.of_row(is_decoded ? decoded_for_key_ : text_at(row.whole)));
     return true;
   }
 
@@ -233,7 +249,21 @@ class MessageSender final : public joins::RowSender {
     send(key, body_);
   }
 
+  bool send_binary_row(int64_t weight, std::string_view row) {
+    char* const body = begin_entry(key_, rows::RowLayout::most_bytes(row) + 2);
+    const JsonSpan& whole = scanner_.found(format_.is_debezium() ? paths_.payloads[0].after.whole : paths_.value);
+    const std::span<const JsonSpan> members(&scanner_.found(paths_.members), layout_.size());
+    char* end = whole.in(line_).data() == row.data() ? layout_.put_scanned(line_, whole, members, body + 1) : nullptr;
+    if (end == nullptr) end = layout_.put_binary(row, body + 1);
+    if (end == nullptr) return false;
+    *body = static_cast<char>(stats::zigzag(weight));
+    *end = '\t';
+    end_entry(body, end + 1, hash64(key_));
+    return true;
+  }
+
   void send_row(int64_t weight, std::string_view row) {
+    if (layout_.size() > 0 && weight != kPatchWeight && send_binary_row(weight, row)) return;
     body_.assign(1, static_cast<char>(stats::zigzag(weight)));
     if (weight == kPatchWeight) put_string(&body_, text_at(paths_.kept));
     rows::put_typed(rows::Value::of_text(row), &body_);
@@ -247,6 +277,9 @@ class MessageSender final : public joins::RowSender {
   JsonScanner scanner_;
   DebeziumTypes types_;
   TypedKey typed_key_;
+  const rows::RowLayout layout_;
+  std::vector<rows::Value> key_values_;
+  rows::Arena key_arena_;
   uint8_t controls_ = 0;                     // Since the last flush.
   std::vector<std::string> control_bodies_;  // The same.
   std::string_view line_;
@@ -255,7 +288,7 @@ class MessageSender final : public joins::RowSender {
 }  // namespace
 
 std::unique_ptr<Combiner> make_message_sender(const KeyedRows& input, bool uses_keys, bool uses_times,
-                                              const std::string& key_types) {
-  return std::make_unique<MessageSender>(input, uses_keys, uses_times, key_types);
+                                              const std::string& key_types, const std::vector<std::string>& layout) {
+  return std::make_unique<MessageSender>(input, uses_keys, uses_times, key_types, layout);
 }
 }  // namespace rs::weighted

@@ -20,7 +20,8 @@ std::unique_ptr<Combiner> make_sender(const TemporalFilter& spec);
 // The key of each row is empty unless the sender `uses_keys`. A deletion has the weight -1. If the sender
 // `uses_times`, its row is the time that the message states, as a typed value.
 std::unique_ptr<Combiner> make_message_sender(const KeyedRows& input, bool uses_keys, bool uses_times = false,
-                                              const std::string& key_types = "");
+                                              const std::string& key_types = "",
+                                              const std::vector<std::string>& layout = {});
 
 std::unique_ptr<StatefulOperator> make_operator(const WeightedStats& spec, const StatefulContext& context);
 std::unique_ptr<StatefulOperator> make_operator(const WeightedTop& spec, const StatefulContext& context);

@@ -103,6 +103,8 @@ struct UpsertsToWeights {
   // With `emits_history` and messages: a further value precedes the weight. It is the time of a deletion, or null.
   bool emits_deletion_times = false;
   std::string key_types = {};  // The schema of the key's columns (typed_key.h). Without it, their text is the key.
+  // Unless it is empty, the rows of a source are binary, with the places of these names (table_rows.h).
+  std::vector<std::string> layout = {};
   void list_slots(SlotList& f) const { f(input, window_end); }
   VerbFacts facts() const { return {.expiry_micros = expiry_micros, .takes_upserts = true, .emits_net_changes = true}; }
 };
@@ -172,7 +174,7 @@ template <class Fields>
 void fields_of(UpsertsToWeights& spec, Fields& f) {
   f(spec.input, spec.emits_at_end, spec.first_row, spec.expiry_micros, spec.window_end, spec.update_micros);
   f.tail(spec, &UpsertsToWeights::emits_upserts, &UpsertsToWeights::emits_history,
-         &UpsertsToWeights::emits_deletion_times, &UpsertsToWeights::key_types);
+         &UpsertsToWeights::emits_deletion_times, &UpsertsToWeights::key_types, &UpsertsToWeights::layout);
 }
 template <class Fields>
 void fields_of(WeightsToUpserts& spec, Fields& f) {

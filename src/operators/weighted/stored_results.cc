@@ -4,6 +4,7 @@
 #include "operators/weighted/sender.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/state.h"
+#include "operators/weighted/table_rows.h"
 #include "operators/weighted/upsert_values.h"
 
 namespace rs::weighted {
@@ -44,9 +45,12 @@ StatusOr<bool> read_lines_step(const TaskSpec& task, AggregateState* state, std:
   if (options_of<TemporalFilter>(*task.fold))
     return values.scan_step([lines](const StateStore::Entry& entry) { put_passing_row(entry, lines); });
   const bool has_groups = options_of<WeightedStats>(*task.fold) != nullptr;  // A group's value begins with its line.
-  return values.scan_step([=](const StateStore::Entry& entry) {
+  const auto* const table = options_of<UpsertsToWeights>(*task.fold);
+  const rows::RowLayout layout(table != nullptr ? table->layout : std::vector<std::string>());
+  std::string converted;
+  return values.scan_step([&](const StateStore::Entry& entry) {
     const RowCopies row = has_groups ? RowCopies{ByteReader(entry.value).string(), 1} : copies_in(entry.value);
-    put_weighted_line(row.line, row.count, lines);
+    put_weighted_line(json_line(layout, row.line, &converted), row.count, lines);
   });
 }
 

@@ -10,16 +10,21 @@
 #include "operators/ends/debezium/debezium.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/sender.h"
+#include "operators/weighted/table_rows.h"
 #include "operators/weighted/typed_key.h"
 #include "operators/weighted/upsert_values.h"
 #include "operators/weighted/weighted_operator.h"
+#include "rows/formats/binary_block.h"
 
 namespace rs::weighted {
 namespace {
 class UpsertSender final : public WeightedSender {
  public:
   explicit UpsertSender(const UpsertsToWeights& spec)
-      : WeightedSender(spec.input.program, spec.input.keys, std::nullopt), spec_(spec), typed_key_(spec.key_types) {}
+      : WeightedSender(spec.input.program, spec.input.keys, std::nullopt),
+        spec_(spec),
+        typed_key_(spec.key_types),
+        layout_(spec.layout) {}
 
  private:
   bool put_row(const rows::RowBatch& batch, uint32_t row, std::string_view* key, std::string* body) override {
@@ -29,14 +34,29 @@ class UpsertSender final : public WeightedSender {
       *key = typed_key_.of_values(values_);
     }
     if (spec_.window_end) put_sortable(batch.slots[*spec_.window_end][row].integer, body);
-    body->append(batch.slots[spec_.input.row][row].text());
+    body->append(binary_line(layout_, batch.slots[spec_.input.row][row].text(), &line_));
     return true;
   }
 
   const UpsertsToWeights& spec_;
   TypedKey typed_key_;
+  const rows::RowLayout layout_;
   std::vector<rows::Value> values_;
+  std::string line_;
 };
+
+// Returns null unless all readers of the task can take their columns from binary rows.
+std::unique_ptr<rows::BinaryBlock> block_for(const rows::RowLayout& layout, const TaskSpec* task) {
+  const auto names = layout.size() > 0 && task != nullptr ? members_read(*task) : std::nullopt;
+  if (!names) return nullptr;
+  std::vector<size_t> places;
+  for (const std::string& name : *names) {
+    const std::optional<size_t> place = layout.place_of(name);
+    if (!place) return nullptr;
+    places.push_back(*place);
+  }
+  return std::make_unique<rows::BinaryBlock>(layout, places);
+}
 
 class UpsertsOperator final : public WeightedOperator {
  public:
@@ -46,7 +66,9 @@ class UpsertsOperator final : public WeightedOperator {
         is_debezium_(spec.input.messages && spec.input.messages->is_debezium()),
         current_(state_.values(Values::kCurrent)),
         held_(state_.values(Values::kHeld)),
-        cleared_(scratch_) {}
+        cleared_(scratch_),
+        layout_(spec.layout),
+        block_(block_for(layout_, context.task)) {}
 
  private:
   using Entry = StateStore::Entry;
@@ -65,18 +87,20 @@ class UpsertsOperator final : public WeightedOperator {
   }
 
   Steps update(Group key) override {
-    if (is_debezium_) line_.assign(current_.get(key).value_or(Entry()).value);
-    if (std::abs(input_.front().weight) > 1) line_.assign(latest_value(key));
+    if (std::abs(input_.front().weight) > 1)
+      line_.assign(latest_value(key));
+    else if (is_debezium_ && has_omitted_value(input_.front().row))
+      line_.assign(current_.get(key).value_or(Entry()).value);
     for (; input_.is_in(key); input_.pop()) {
       const Change& change = input_.front();
       if (change.weight == kPatchWeight)
-        apply_patch(change.row, &line_);
+        complete_row(change);
       else if (std::abs(change.weight) == kCopyWeight)
         add_copy(change.row, change.weight / kCopyWeight, &line_);
       else if (change.weight < 0)
         line_.clear();
-      else if (is_debezium_)
-        fail(replace_debezium_row(change.row, &line_));
+      else if (is_debezium_ && has_omitted_value(change.row))
+        complete_row(change);
       else
         line_.assign(change.row);
       if (spec_.emits_history) note_version(key, change.weight == -1 ? change.row : "");
@@ -89,6 +113,29 @@ class UpsertsOperator final : public WeightedOperator {
       put_value(Values::kHeld, {key, line_});
     else
       replace({key, line_, spec_.expiry_micros > 0 ? now_micros() + spec_.expiry_micros : StateStore::kNeverDue});
+  }
+
+  // The change lacks some values, which line_ has.
+  void complete_row(const Change& change) {
+    std::string line(json_line(layout_, line_, &converted_));
+    if (change.weight == kPatchWeight)
+      apply_patch(change.row, &line);
+    else
+      fail(replace_debezium_row(json_line(layout_, change.row, &converted_), &line));
+    line_.assign(binary_line(layout_, line, &converted_));
+  }
+
+  void emit_row(std::string_view line, int64_t weight) {
+    const bool is_typed = block_ != nullptr && rows::is_binary_row(line);
+    if (is_typed) block_->add(line.substr(0, line.size() - 1), weight);
+    if (!is_typed || block_->is_full()) flush_rows();
+    if (!is_typed) emit(json_line(layout_, line, &converted_), weight);
+  }
+
+  void flush_rows() override {
+    if (block_ == nullptr || block_->empty()) return;
+    emit_block(block_->finish(), *block_, block_->bytes());
+    block_->clear();
   }
 
   // The versions that a held value replaces are rows of its key, in the order of their numbers. So are the times of
@@ -134,7 +181,7 @@ class UpsertsOperator final : public WeightedOperator {
   void emit_copies(std::string_view line, int64_t weight, std::string_view deletion_time = "") {
     if (spec_.emits_deletion_times) line = timed_line_.assign(line).append(deletion_time).append(1, '\t');
     const int64_t lines = spec_.emits_upserts || weight == 0 ? std::abs(weight) : 1;
-    for (int64_t i = 0; i < lines; ++i) emit(line, weight / lines);
+    for (int64_t i = 0; i < lines; ++i) emit_row(line, weight / lines);
   }
 
   void replace(const Entry& next, std::string_view deletion_time = "") {
@@ -159,7 +206,7 @@ class UpsertsOperator final : public WeightedOperator {
     hold_version(entry.key, input_.clear_time());
     put_value(Values::kHeld, {entry.key, ""});
   }
-  void emit_final(const Entry& entry) { emit(entry.value, 1); }
+  void emit_final(const Entry& entry) { emit_row(entry.value, 1); }
   void forget_held(const Entry& entry) {
     end_held_versions(entry.key, false);
     log_erasure(Values::kHeld, entry.key.bytes);
@@ -202,7 +249,7 @@ class UpsertsOperator final : public WeightedOperator {
       co_await pause();
     }
     while (const std::optional<Entry> due = current_.take_due(time)) {
-      if (!spec_.window_end) emit(due->value, -1);
+      if (!spec_.window_end) emit_row(due->value, -1);
       erase_value(Values::kCurrent, {line_.assign(due->key.bytes), due->key.hash});
       co_await pause();
     }
@@ -214,13 +261,16 @@ class UpsertsOperator final : public WeightedOperator {
   StateStore cleared_;  // It is empty outside clear_parts().
   bool holds_ = false;  // In the present epoch.
   int64_t held_versions_ = 0;
-  std::string line_, timed_line_;
+  const rows::RowLayout layout_;
+  const std::unique_ptr<rows::BinaryBlock> block_;
+  std::string line_, timed_line_, converted_;
 };
 }  // namespace
 
 std::unique_ptr<Combiner> make_sender(const UpsertsToWeights& spec) {
-  return spec.input.messages ? make_message_sender(spec.input, true, spec.emits_deletion_times, spec.key_types)
-                             : std::make_unique<UpsertSender>(spec);
+  return spec.input.messages
+             ? make_message_sender(spec.input, true, spec.emits_deletion_times, spec.key_types, spec.layout)
+             : std::make_unique<UpsertSender>(spec);
 }
 
 std::unique_ptr<StatefulOperator> make_operator(const UpsertsToWeights& spec, const StatefulContext& context) {

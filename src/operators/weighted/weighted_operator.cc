@@ -66,6 +66,7 @@ StatusOr<bool> WeightedOperator::run(const ClosedEpoch& closed, io::Wake* wake) 
     epoch_.reset();
     input_.clear();
   }
+  flush_rows();
   return out_.end_step(is_done || wants_another_part_, closed.epoch, wake);
 }
 

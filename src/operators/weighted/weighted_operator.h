@@ -66,6 +66,9 @@ class WeightedOperator : public StatefulOperator {
   // `line` is a typed line whose last value, which is the weight, is missing after its tab.
   void emit(std::string_view line, int64_t weight);
   void emit_line(std::string_view prefix, std::string_view line);  // It adds no weight.
+  // An operator may collect rows, and emit them as a block whose lines are empty. It must do so in flush_rows().
+  void emit_block(std::string_view lines, const TypedRows& rows, size_t bytes) { out_.emit_block(lines, rows, bytes); }
+  virtual void flush_rows() {}
   // Collects lines whose weights may cancel, until emit_differences().
   void add_difference(std::string_view line, int64_t weight);
   Steps emit_differences();

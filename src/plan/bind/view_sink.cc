@@ -74,6 +74,17 @@ void note_untyped_columns(const std::string& view, const DataType& columns, RowB
         absl::StrCat("clients of the view ", view, " get these columns as text, because their types are not known: ",
                      absl::StrJoin(names, ", "), "; declare the types with CREATE TABLE, or cast them"));
 }
+
+// Rows with equal JSON get equal bytes, whether they are made from columns or from a record.
+rows::Slot write_binary_row(const DataType& columns, RowBuilder* rows) {
+  if (!rows->is_open() && std::ranges::equal(rows->columns(), columns.children, {}, &RowColumn::name, &DataType::name))
+    return rows->write(rows::Write::Kind::kBinaryRow, rows->columns());
+  const rows::Slot json = rows->json(true);
+  rows::Write write{.kind = rows::Write::Kind::kBinaryRow, .objects = {json}, .slot = rows->new_slot()};
+  for (const DataType& column : columns.children) write.columns.push_back({column.name, json});
+  rows->add_step(write);
+  return write.slot;
+}
 }  // namespace
 
 Status bind_view_sink(const JobSpec& job, const Edge& edge, const SinkRows& rows, SinkLayout* layout) {
@@ -100,8 +111,8 @@ Status bind_view_sink(const JobSpec& job, const Edge& edge, const SinkRows& rows
           ? rows::call_expression("||", {rows::column_expression(*builder.weight(), "weight"), text_constant(" ")})
           : text_constant("1 ");
   builder.set_weight(std::nullopt);
-  rows.flush(
-      builder.compute(rows::call_expression("||", {weight, rows::column_expression(builder.json(true), "row")})));
+  const rows::Slot row = job.rules().has_binary_rows ? write_binary_row(columns, &builder) : builder.json(true);
+  rows.flush(builder.compute(rows::call_expression("||", {weight, rows::column_expression(row, "row")})));
   return Ok();
 }
 }  // namespace rs

@@ -33,6 +33,7 @@
 #include "plan/lowering/finish_segment.h"
 #include "plan/lowering/sort_choice.h"
 #include "plan/lowering/source_tasks.h"
+#include "plan/lowering/table_layouts.h"
 #include "plan/lowering/task_graph.h"
 #include "plan/lowering/time_flow.h"
 #include "plan/programs/beyond_line.h"
@@ -87,6 +88,8 @@ class Planner {
     finish_segment(segment(std::move(sinks)), &plan_);
     for (size_t i = 0; i < plan_.segments.size() && carries_partitions(); ++i)
       std::ranges::move(carry_partitions(&plan_.segments[i], older_times_[i]), std::back_inserter(plan_.notes));
+    if (job_.rules().has_binary_rows)
+      std::ranges::for_each(plan_.segments, [](Graph& each) { choose_table_layouts(&each); });
     if (wants_circuit_) form_circuits(options_, &plan_);
     RS_CHECK(plan_.segments.size() == plan_.programs.size() + 1, "a program stands between two segments");
     return std::move(plan_);

@@ -225,7 +225,7 @@ std::optional<Vector> Evaluator::call_on_vectors(NodeState* state, Selected rows
     if (!argument.has_words()) break;
   }
   const std::vector<Vector>& vectors = state->cell_words.empty() ? state->vectors : state->numbers;
-  if (std::ranges::any_of(vectors, &Vector::has_words)) {
+  if (!state->cell_words.empty() || std::ranges::any_of(vectors, &Vector::has_words)) {
     if (std::optional<Vector> result = state->kernel->run_vectors(vectors, rows)) return result;
   }
   // The runner shortens the batches of a large program, so this bounds the memory of all its calls together.

@@ -2,6 +2,7 @@
 
 #include "base/error.h"
 #include "format/text/field.h"
+#include "rows/formats/binary_row.h"
 #include "rows/formats/parse_step.h"
 #include "rows/parquet/packed_row.h"
 
@@ -52,6 +53,7 @@ std::unique_ptr<FormatStep> make_writer(const Write& write) {
   if (!write.packed_schema.empty()) return make_packed_row_writer(write);
   if (write.kind == Write::Kind::kCsv) return make_csv_writer(write);
   if (write.kind == Write::Kind::kJson || write.kind == Write::Kind::kJsonWithNan) return make_json_writer(write);
+  if (write.kind == Write::Kind::kBinaryRow) return make_binary_row_writer(write);
   RS_CHECK(write.kind == Write::Kind::kTyped || write.kind == Write::Kind::kPacked, "each format has a writer");
   return make_typed_writer(write);
 }

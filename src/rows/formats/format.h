@@ -10,6 +10,7 @@
 #include "base/fields.h"
 #include "base/status.h"
 #include "format/field_spec.h"
+#include "format/json/scanner.h"
 #include "format/stored_fields.h"
 #include "rows/value/arena.h"
 #include "rows/value/refusals.h"
@@ -62,7 +63,9 @@ struct WrittenColumn {
 struct Write {
   // kJsonWithNan is like kJson, but keeps NaN and the infinities instead of writing null.
   // kPacked is like kTyped, but packs numbers and times (rows/vector/packed.h).
-  enum class Kind : uint8_t { kCsv, kJson, kTyped, kJsonWithNan, kPacked };
+  // kBinaryRow is the binary form of kJsonWithNan, with the places of `columns` (binary_row.h). If there is an object,
+  // that is the line of JSON, and the columns only give their names.
+  enum class Kind : uint8_t { kCsv, kJson, kTyped, kJsonWithNan, kPacked, kBinaryRow };
   Kind kind = Kind::kCsv;
   CsvDialect dialect = {};  // Of kCsv, which writes a line feed within a cell as kCellBreak.
   std::vector<WrittenColumn> columns = {};
@@ -84,7 +87,7 @@ class FormatStep {
  public:
   virtual ~FormatStep() = default;
   virtual void run(std::span<Column> slots, Selected rows, Arena* arena, Refusals* refusals) = 0;
-  // A step that needs no values does here what run() would, and returns true. Only kPacked requires it.
+  // A step that needs no values does here what run() would, and returns true. kPacked and kBinaryRow require it.
   virtual bool run_on_vectors(Columns* /*slots*/, Selected /*rows*/, Arena* /*arena*/) { return false; }
   // The slots for which the last run() has made a vector of words instead of values, or beside them.
   virtual std::span<const std::pair<Slot, Vector>> vectors() const { return {}; }
@@ -92,6 +95,9 @@ class FormatStep {
 };
 std::unique_ptr<FormatStep> make_parser(const Parse& parse);
 std::unique_ptr<FormatStep> make_writer(const Write& write);
+
+// Returns the value of a token that a JsonScanner has found, as the parser reads it. JSON's null is a plain null.
+Value read_json_token(JsonSpan::Kind kind, std::string_view token, Arena* arena);
 
 // Reads into values of the type kJson. It keeps what it has learned about their keys, so use one for many rows.
 class JsonReader {
@@ -128,6 +134,6 @@ void fields_of(WrittenColumn& column, Fields& f) {
 }
 template <class Fields>
 void fields_of(Write& write, Fields& f) {
-  f(choice(write.kind, Write::Kind::kPacked), write.dialect, write.columns, write.objects, write.slot);
+  f(choice(write.kind, Write::Kind::kBinaryRow), write.dialect, write.columns, write.objects, write.slot);
 }
 }  // namespace rs::rows

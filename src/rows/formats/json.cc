@@ -157,6 +157,14 @@ bool may_hold_json(const Value& value) {
 }
 }  // namespace
 
+Value read_json_token(JsonSpan::Kind kind, std::string_view token, Arena* arena) {
+  if (kind == JsonSpan::Kind::kString) return Value::of_text(token.substr(1, token.size() - 2));
+  const bool may_be_short = kind == JsonSpan::Kind::kNumber || (kind == JsonSpan::Kind::kInteger && token.size() <= 16);
+  if (Value number; may_be_short && parse_short_number(token, DecimalMark::kPlain, &number))
+    return number.spelled(token);
+  return uncommon_json_value(kind, token, arena);
+}
+
 std::unique_ptr<FormatStep> make_json_parser(const Parse& parse) { return std::make_unique<JsonParser>(parse); }
 
 struct JsonReader::State {

@@ -3,6 +3,7 @@
 #include "rows/functions/entries.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
+#include "rows/functions/word_casts.h"
 #include "rows/value/distant_times.h"
 #include "rows/value/numbers.h"
 #include "rows/value/times.h"
@@ -36,6 +37,20 @@ Value cast_value(Operands& in) {
 }
 
 template <bool kRefuses>
+class DecimalCast {
+ public:
+  static constexpr bool kReadsNumbers = true;
+  Value operator()(Operands& in) const { return cast_value<to_fixed_point, Type::kDecimal, kRefuses>(in); }
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) {
+    if (arguments.size() != 3 || !arguments[1].is_constant || !arguments[2].is_constant) return std::nullopt;
+    return words_.cast(arguments[0], rows, arguments[1].values->integer, arguments[2].values->integer);
+  }
+
+ private:
+  DecimalWords words_;
+};
+
+template <bool kRefuses>
 std::unique_ptr<Kernel> make_decimal_cast(std::span<const ArgumentShape> shapes, CallProblem* problem) {
   int64_t most = aggregate::kMaxDigits;
   for (uint32_t i = 1; i < shapes.size(); ++i) {
@@ -46,14 +61,23 @@ std::unique_ptr<Kernel> make_decimal_cast(std::span<const ArgumentShape> shapes,
     }
     most = digits->integer;
   }
-  return by_row<cast_value<to_fixed_point, Type::kDecimal, kRefuses>, Need::kAny, Need::kInteger>(shapes, problem);
+  return with_state<DecimalCast<kRefuses>, Need::kAny, Need::kInteger>(shapes, problem);
 }
 
 template <bool kRefuses>
-Value cast_to_date(Operands& in) {
-  const Value time = cast_value<to_time, Type::kTime, kRefuses>(in);
-  return time.is_null() ? time : date_of_time(time, in.arena());
-}
+class DateCast {
+ public:
+  Value operator()(Operands& in) const {
+    const Value time = cast_value<to_time, Type::kTime, kRefuses>(in);
+    return time.is_null() ? time : date_of_time(time, in.arena());
+  }
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) {
+    return arguments[0].has_times() ? std::optional(dates_of_times(arguments[0], rows, &words_)) : std::nullopt;
+  }
+
+ private:
+  std::vector<int64_t> words_;
+};
 
 Value first_argument(Operands& in) { return in[0]; }
 
@@ -77,11 +101,11 @@ constexpr Function kCastFunctions[] = {
     {"try_cast_time", 1, 1, {}, Type::kTime, kMakeCast<to_time, Type::kTime, false>},
     {"cast_duration", 1, 1, {}, Type::kDuration, kMakeCast<to_duration, Type::kDuration, true>},
     {"try_cast_duration", 1, 1, {}, Type::kDuration, kMakeCast<to_duration, Type::kDuration, false>},
-    {"cast_date", 1, 1, {}, Type::kTime, by_row<cast_to_date<true>, Need::kAny>},
-    {"try_cast_date", 1, 1, {}, Type::kTime, by_row<cast_to_date<false>, Need::kAny>},
+    {"cast_date", 1, 1, {}, Type::kTime, with_state<DateCast<true>, Need::kAny>},
+    {"try_cast_date", 1, 1, {}, Type::kTime, with_state<DateCast<false>, Need::kAny>},
     original({Topic::kDates, "date(time)", "timestamp -> date", "the date of a time, such as 2026-03-01",
               "date(TIMESTAMP '2026-03-02 10:30:15')"},
-             by_row<cast_to_date<true>, Need::kAny>, Type::kTime),
+             with_state<DateCast<true>, Need::kAny>, Type::kTime),
     {"cast_text", 1, 1, {}, Type::kText, by_row<first_argument, Need::kText>},
     {"try_cast_text", 1, 1, {}, Type::kText, by_row<first_argument, Need::kText>},
     original({Topic::kOther, "typeof(x)", "any -> text", "the name of the value's type", "typeof(1.5)"},

@@ -102,6 +102,9 @@ class RowKernel final : public Kernel {
     in_.start(call);
     for (const uint32_t row : call.rows) call.result[row] = in_.load(row) ? body_(in_) : Value();
   }
+  bool reads_numbers() const override {
+    return requires { Body::kReadsNumbers; };
+  }
   std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) override {
     if constexpr (requires { body_.run_vectors(arguments, rows); })
       return in_.has_compiled_constants() ? body_.run_vectors(arguments, rows) : std::nullopt;

@@ -9,6 +9,7 @@
 #include "rows/functions/entries.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
+#include "rows/functions/word_casts.h"
 #include "rows/value/distant_times.h"
 #include "rows/value/interval.h"
 #include "rows/value/numbers.h"
@@ -56,16 +57,10 @@ class ConversionKernel final : public Kernel {
       return from.read_as({WordType::kExact});
     if (type_.is_timestamp() && from.has_times()) return from.read_as({WordType::kTime});
     if (type_.kind != kDate || !from.has_times() || is_lossless) return std::nullopt;
-    return mapped_words(from, rows, {WordType::kTime, 0, spell_date}, &buffer_,
-                        [](int64_t time) { return floor_to(time, kDayMicros); });
+    return dates_of_times(from, rows, &buffer_);
   }
 
  private:
-  static char* spell_date(int64_t time, char* to) {
-    print_time(time, to);
-    return to + std::string_view("2026-03-01").size();
-  }
-
   // Each of these converts the usual values of a type, and returns false for the others.
   static bool take_text(const Value& value, Value* result) {
     *result = value;

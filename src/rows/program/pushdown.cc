@@ -116,19 +116,43 @@ class RangeTest {
   std::span<const Node> nodes_;
   Arena arena_;
 };
-}  // namespace
 
-std::optional<std::vector<JsonPath>> typed_paths(const Program& program, std::span<const Slot> results) {
-  if (std::ranges::count(results, kLineSlot) > 0) return std::nullopt;
+std::optional<std::vector<JsonPath>> paths_within(Slot object, std::span<const Step> steps,
+                                                  std::span<const Slot> results) {
+  const auto is_text = [object](Slot slot) { return slot == kLineSlot || slot == object; };
+  if (std::ranges::any_of(results, is_text)) return std::nullopt;
   std::vector<JsonPath> paths;
-  for (const Step& step : program.steps) {
-    if (const Parse* const parse = parse_of_json_line(step)) {
+  for (const Step& step : steps) {
+    const auto* const parse = std::get_if<Parse>(&step);
+    if (parse != nullptr && parse->from == object && parse->format.kind == InputFormat::Kind::kJson) {
       for (const ParsedColumn& column : parse->columns) paths.push_back(column.path);
-    } else if (std::ranges::count(slots_read(step), kLineSlot) > 0) {
+    } else if (std::ranges::any_of(slots_read(step), is_text)) {
       return std::nullopt;
     }
   }
   return std::ranges::any_of(paths, &JsonPath::empty) ? std::nullopt : std::optional(paths);
+}
+
+const Parse* parse_of_weighted_line(const Program& program) {
+  const Parse* const parse = program.steps.empty() ? nullptr : std::get_if<Parse>(program.steps.data());
+  const bool is_typed = parse != nullptr && parse->from == kLineSlot && parse->format.kind == InputFormat::Kind::kTyped;
+  return is_typed && parse->format.width == 2 ? parse : nullptr;
+}
+}  // namespace
+
+std::optional<std::vector<JsonPath>> typed_paths(const Program& program, std::span<const Slot> results) {
+  return paths_within(kLineSlot, program.steps, results);
+}
+
+std::optional<std::vector<JsonPath>> weighted_paths(const Program& program, std::span<const Slot> results) {
+  if (parse_of_weighted_line(program) == nullptr) return std::nullopt;
+  return paths_within(weighted_object(program), std::span(program.steps).subspan(1), results);
+}
+
+Slot weighted_object(const Program& program) {
+  const Parse* const parse = parse_of_weighted_line(program);
+  const bool has_object = parse != nullptr && !parse->columns.empty() && parse->columns[0].position == 0;
+  return has_object ? parse->columns[0].slot : kMaxSlots;
 }
 
 bool may_select(const Program& program, const RangeOfPath& range_of) {

@@ -12,6 +12,11 @@ namespace rs::rows {
 // Returns the paths that the program parses, or nothing if it or one of the `results` needs the whole line.
 std::optional<std::vector<JsonPath>> typed_paths(const Program& program, std::span<const Slot> results);
 
+// The same for a program whose lines are typed, and have a JSON object and a weight.
+std::optional<std::vector<JsonPath>> weighted_paths(const Program& program, std::span<const Slot> results);
+// Returns the slot into which such a program reads the object, or kMaxSlots if there is none.
+Slot weighted_object(const Program& program);
+
 // False only if the program's first filters reject every row whose values lie in these ranges. Later filters do not
 // count, because a row that they reject may have been refused, or have advanced a clock. It indexes the tables of the
 // program's lookups again unless a LookupTable of each exists.

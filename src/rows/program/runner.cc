@@ -20,6 +20,7 @@
 #include "rows/program/event_time_step.h"
 #include "rows/program/forced_batches.h"
 #include "rows/program/lookup_table.h"
+#include "rows/program/pushdown.h"
 #include "rows/program/read_time_step.h"
 #include "rows/program/time_columns.h"
 #include "rows/value/convert.h"
@@ -62,15 +63,15 @@ struct ReadyStep {
   std::unique_ptr<LookupTable> table = {};
   std::unique_ptr<EventTimeStep> time = {};
   const ReadTime* read_time = nullptr;
-  const Parse* of_line = nullptr;  // It is set beside `format` if the step parses the input line.
+  const Parse* of_line = nullptr;  // It is set beside `format` if the step parses the line or its weighted object.
   std::vector<Slot> time_columns = {};
   std::vector<Slot> reads = {}, writes = {};
 };
 
-static ReadyStep prepare_step(const Step& step) {
+static ReadyStep prepare_step(const Step& step, Slot object) {
   if (const auto* parse = std::get_if<Parse>(&step))
     return {.format = make_parser(*parse),
-            .of_line = parse->from == kLineSlot ? parse : nullptr,
+            .of_line = parse->from == kLineSlot || parse->from == object ? parse : nullptr,
             .time_columns = time_columns(*parse)};
   if (const auto* write = std::get_if<Write>(&step)) return {.format = make_writer(*write)};
   if (const auto* lookup = std::get_if<Lookup>(&step)) return {.table = std::make_unique<LookupTable>(*lookup)};
@@ -123,7 +124,7 @@ class Runner::State {
         frames_.emplace_back().source = unnest;
         frames_.back().inherited = written;
       } else {
-        frames_.back().steps.push_back(prepare_step(step));
+        frames_.back().steps.push_back(prepare_step(step, weighted_object(program)));
         frames_.back().steps.back().reads = slots_read(step);
         frames_.back().steps.back().writes = slots_written(step);
         if (EventTimeStep* time = frames_.back().steps.back().time.get()) {
@@ -207,7 +208,9 @@ class Runner::State {
     const uint32_t last = frame->selected.back();
     const bool are_consecutive = frame->source == nullptr && row_in_block(last) - row_in_block(0) == last;
     for (const ParsedColumn& column : parse.columns) {
-      const Vector& from = typed_->column(column.path);
+      const bool is_weighted_line = parse.format.kind == InputFormat::Kind::kTyped;
+      if (is_weighted_line && column.position == 0) continue;
+      const Vector& from = is_weighted_line ? *typed_->weights() : typed_->column(column.path);
       if (are_consecutive) {
         frame->slots.set(column.slot, from.from_row(row_in_block(0)));
         continue;
@@ -355,7 +358,9 @@ class Runner::State {
     if (!reads_typed_) return line_text(line);
     Arena arena;
     refused_text_.clear();
-    const std::string_view text = line_text(line);
+    const std::string of_block =
+        typed_ != nullptr ? typed_->json(static_cast<size_t>(line_text(line).data() - typed_->first_line())) : "";
+    const std::string_view text = typed_ != nullptr ? of_block : line_text(line);
     for (size_t begin = 0; begin <= text.size();) {
       const std::string_view cell = text.substr(begin, text.find('\t', begin) - begin);
       begin += cell.size() + 1;

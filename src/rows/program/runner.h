@@ -40,7 +40,7 @@ class Runner {
   Status add(std::string_view lines, RowReceiver& to);
   Status flush(RowReceiver& to);
   // From now on, the lines stand for these rows, unless they are null. REQUIRES: the runner is empty, and
-  // typed_paths() accepts the program.
+  // typed_paths() accepts the program, or weighted_paths() if they have weights.
   void read_from(const TypedRows* typed);
   void pass_null_times();  // The EventTime step, if there is one, no longer refuses a row whose time is null.
 

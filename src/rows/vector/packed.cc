@@ -1,6 +1,7 @@
 #include "rows/vector/packed.h"
 
 #include <bit>
+#include <chrono>
 #include <optional>
 
 #include "base/check.h"
@@ -33,16 +34,6 @@ bool is_spelled_by(Speller spell, int64_t word, const Value& value) {
   return value.text() == std::string_view(text, spell(word, text));
 }
 
-std::optional<int64_t> day_of_date(std::string_view text) {
-  if (text[4] != '-' || text[7] != '-') return std::nullopt;
-  const int64_t year = value_of_digits(text.substr(0, 4)), month = value_of_digits(text.substr(5, 2));
-  const int64_t day = value_of_digits(text.substr(8));
-  if (year < 0 || month < 1 || day < 1) return std::nullopt;
-  const absl::CivilDay date(year, month, day);
-  if (date.month() != month || date.day() != day) return std::nullopt;
-  return date - absl::CivilDay(1970, 1, 1);
-}
-
 // Returns 0 if the words of this form have to become values first.
 uint8_t tag_of_form(const WordForm& form) {
   if (form.type == WordType::kExact && form.spell == nullptr) return kPackedExact + form.scale;
@@ -51,6 +42,20 @@ uint8_t tag_of_form(const WordForm& form) {
   return 0;
 }
 }  // namespace
+
+std::optional<int64_t> day_of_date(std::string_view text) {
+  if (text.size() != kDateBytes || text[4] != '-' || text[7] != '-') return std::nullopt;
+  bool has_only_digits = true;
+  const auto pair_at = [&](size_t at) {
+    const unsigned tens = static_cast<uint8_t>(text[at] - '0'), ones = static_cast<uint8_t>(text[at + 1] - '0');
+    has_only_digits &= tens <= 9 && ones <= 9;
+    return 10 * tens + ones;
+  };
+  const std::chrono::year_month_day date(std::chrono::year(static_cast<int>(100 * pair_at(0) + pair_at(2))),
+                                         std::chrono::month(pair_at(5)), std::chrono::day(pair_at(8)));
+  if (!has_only_digits || !date.ok()) return std::nullopt;
+  return std::chrono::sys_days(date).time_since_epoch().count();
+}
 
 WordForm form_of_tag(uint8_t tag) {
   using enum WordType;
@@ -81,7 +86,7 @@ std::optional<TaggedWord> word_of_value(const Value& value) {
       if (is_spelled && !is_spelled_by(spell_truth, value.integer, value)) break;
       return tagged(is_spelled ? kPackedSpelledBoolean : kPackedBoolean);
     case Type::kText:
-      if (value.size != kDateBytes || value.collation() != Collation::kByValue) break;
+      if (value.collation() != Collation::kByValue) break;
       if (const std::optional<int64_t> day = day_of_date(value.text()))
         return TaggedWord{kPackedDate, *day * kDayMicros};
       break;

@@ -61,6 +61,8 @@ inline bool read_packed(std::string_view cell, int64_t* word) {
   return 1 + static_cast<size_t>(std::countr_zero(ends)) / 8;
 }
 
+std::optional<int64_t> day_of_date(std::string_view text);  // Counts from 1970, for a valid text such as 2026-03-01.
+
 struct TaggedWord {
   uint8_t tag = 0;
   int64_t word = 0;  // It has the form of that tag.

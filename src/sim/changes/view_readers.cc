@@ -32,8 +32,9 @@ void ViewReaders::read_as_statement() {
   for (size_t view = 0; view < definitions.size(); ++view) {
     if (!snapshot->header().errors[view].empty()) continue;
     ViewRows& rows = all[static_cast<size_t>(definitions[view].name.back() - '0')];
-    const Status scanned = snapshot->scan(view, {}, [&rows](std::string_view, const views::CountedRow& counted) {
-      rows[std::string(counted.row)] += counted.count;
+    const rows::RowLayout layout = views::layout_of(views::columns_of(definitions[view]).value());
+    const Status scanned = snapshot->scan(view, {}, [&](std::string_view, const views::CountedRow& counted) {
+      rows[layout.json_of(counted.row)] += counted.count;
       return true;
     });
     if (!scanned.ok()) return verdict_.breach(Invariant::kReason, scanned.ToString());

@@ -60,11 +60,11 @@ bool put_base64_decimal(std::string_view base64, int64_t scale, std::string* out
   if (scale < 0 && digits != "0") out->append(static_cast<size_t>(-scale), '0');
   return true;
 }
-
-bool is_omitted(std::string_view text) {
-  return text.find(kOmitted) != text.npos || text.find(kOmittedBytes) != text.npos;
-}
 }  // namespace
+
+bool has_omitted_value(std::string_view row) {
+  return row.find(kOmitted) != row.npos || row.find(kOmittedBytes) != row.npos;
+}
 
 void DebeziumTypes::read_schema(std::string_view schema) {
   schema_.assign(schema);
@@ -130,7 +130,7 @@ Status DebeziumTypes::decode(std::string_view schema, std::string_view row, std:
   for (size_t i = 0; i < members_.size(); i += 2) {
     const auto column = std::ranges::find(columns_, members_[i].in(row), &Column::key);
     const JsonSpan& value = members_[i + 1];
-    if (column == columns_.end() || is_omitted(value.in(row))) continue;
+    if (column == columns_.end() || has_omitted_value(value.in(row))) continue;
     out->append(row.substr(copied, value.begin - copied));
     copied = value.end;
     if (!put_value(*column, value.in(row), out))
@@ -142,7 +142,7 @@ Status DebeziumTypes::decode(std::string_view schema, std::string_view row, std:
 }
 
 Status replace_debezium_row(std::string_view next, std::string* line) {
-  if (!is_omitted(next)) {
+  if (!has_omitted_value(next)) {
     line->assign(next);
     return Ok();
   }
@@ -152,7 +152,7 @@ Status replace_debezium_row(std::string_view next, std::string* line) {
   std::string row = "{";
   for (size_t i = 0; i + 1 < members.size(); i += 2) {
     const std::string_view value = members[i + 1];
-    const bool is_copied = value.size() <= kOmittedBytes.size() + sizeof R"([""]==)" && is_omitted(value);
+    const bool is_copied = value.size() <= kOmittedBytes.size() + sizeof R"([""]==)" && has_omitted_value(value);
     const std::string_view kept = is_copied ? member_in(old_members, members[i]) : value;
     if (kept.empty())
       return make_error(ErrorId::kBadChange,

@@ -36,6 +36,7 @@ class DebeziumTypes {
   std::vector<JsonSpan> members_;
 };
 
+bool has_omitted_value(std::string_view row);  // The row may be JSON or binary.
 // Replaces *line with `next`. Both are typed lines whose first value is a row of JSON. A large value that Debezium has
 // omitted because it did not change is copied from the old row. Errors: kBadChange if that lacks it too.
 Status replace_debezium_row(std::string_view next, std::string* line);

@@ -1,0 +1,57 @@
+#include "operators/weighted/table_rows.h"
+
+#include <algorithm>
+#include <set>
+
+#include "engine/task/first_readers.h"
+#include "operators/weighted/specs.h"
+#include "operators/weighted/upsert_values.h"
+#include "rows/program/pushdown.h"
+
+namespace rs::weighted {
+std::string_view binary_line(const rows::RowLayout& layout, std::string_view line, std::string* buffer) {
+  if (layout.size() == 0 || !line.starts_with("s:") || line.find('\t') + 1 != line.size()) return line;
+  thread_local rows::Arena arena;
+  arena.clear();
+  const std::string_view json = json_in_line(line, &arena);
+  const char* const end = layout.put_binary(json, arena.reserve(rows::RowLayout::most_bytes(json)));
+  return end != nullptr ? buffer->assign(arena.commit(end)).append(1, '\t') : line;
+}
+
+std::string_view json_line(const rows::RowLayout& layout, std::string_view line, std::string* buffer) {
+  if (!rows::is_binary_row(line)) return line;
+  *buffer = line_of_json(layout.json_of(line.substr(0, line.size() - 1)));
+  return *buffer;
+}
+
+const std::vector<std::string>* table_layout_of(const OperatorSpecPtr& verb) {
+  const auto* const table = verb != nullptr ? options_of<UpsertsToWeights>(*verb) : nullptr;
+  const bool emits_weights = table != nullptr && !table->emits_at_end && !table->emits_upserts && !table->window_end;
+  return emits_weights ? &table->layout : nullptr;
+}
+
+OperatorSpecPtr with_table_layout(const OperatorSpec& table, std::vector<std::string> layout) {
+  UpsertsToWeights spec = *options_of<UpsertsToWeights>(table);
+  spec.layout = std::move(layout);
+  return weighted_verb(std::move(spec));
+}
+
+std::optional<std::vector<std::string>> members_read(const TaskSpec& task) {
+  std::vector<std::vector<JsonPath>> readers;
+  for (const RowInput& reader : first_readers(task)) {
+    auto paths = reader.program != nullptr ? rows::weighted_paths(*reader.program, reader.results) : std::nullopt;
+    if (!paths) return std::nullopt;
+    readers.push_back(*std::move(paths));
+  }
+  std::ranges::stable_sort(readers, std::greater(), &std::vector<JsonPath>::size);
+  std::vector<std::string> names;
+  std::set<std::string_view> known;
+  for (const std::vector<JsonPath>& paths : readers) {
+    for (const JsonPath& path : paths) {
+      if (path.size() != 1 || path[0].index >= 0) return std::nullopt;
+      if (known.insert(path[0].name).second) names.push_back(path[0].name);
+    }
+  }
+  return names;
+}
+}  // namespace rs::weighted
