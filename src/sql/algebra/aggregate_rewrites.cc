@@ -32,6 +32,14 @@ bool differ_in_fraction(const Call& a, const Call& b) {
   return is_quantile(a) && !a.is_distinct && a.arguments.at(1) != b.arguments.at(1);
 }
 
+void count_values_plainly(std::vector<Call>* calls) {
+  for (Call& call : *calls) {
+    if (call.function != kValueCount) continue;
+    call.function = "count";
+    call.arguments.pop_back();
+  }
+}
+
 // An aggregate while its input is being prepared.
 struct GroupedCalls {
   RelationPtr input;
@@ -73,6 +81,7 @@ void number_values(GroupedCalls* group, uint32_t at, PlanBuilder* builder) {
     return call_expr(function, types::kNumeric, std::move(arguments));
   };
   for (Call& call : group->calls) {
+    if (!is_quantile(call)) continue;
     const Expr fraction = call.arguments.at(1), between = apply("*", {fraction, apply("-", {count, one})});
     const Expr place = call.function == kValueReaching
                            ? apply("greatest", {one, apply("ceil", {apply("*", {fraction, count})})})
@@ -145,8 +154,10 @@ RelationPtr aggregate_group(GroupedCalls group, bool accumulates, uint32_t at, P
   if (group.calls.empty()) return builder->aggregate(group.input, std::move(group.keys), {}, at);
   if (group.calls[0].is_distinct) remove_duplicates(&group, at, builder);
   const Preparation preparation = preparation_of(group.calls[0]);
-  if (preparation == Preparation::kNumberValues && accumulates && std::ranges::all_of(group.calls, has_short_fraction))
-    return accumulated(std::move(group), at, builder);
+  const bool has_accumulators =
+      preparation == Preparation::kNumberValues && accumulates && std::ranges::all_of(group.calls, has_short_fraction);
+  count_values_plainly(&group.calls);
+  if (has_accumulators) return accumulated(std::move(group), at, builder);
   if (preparation == Preparation::kNumberValues) number_values(&group, at, builder);
   if (preparation == Preparation::kCountValues) count_values(&group, at, builder);
   if (preparation == Preparation::kNumberEntries) number_entries(&group, at, builder);
@@ -219,12 +230,17 @@ Expr entry_text(Expr entry, const PlanBuilder& builder) {
   return builder.keys().collated(call_expr("cast_text", types::kText, {std::move(entry)}));
 }
 
-RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, const std::vector<Call>& calls,
+RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, const std::vector<Call>& written,
                     uint32_t at, PlanBuilder* builder) {
   std::optional<TimeWindow::Kind> windows;
   for (const Output& key : keys)
     if (key.value.is_column() && !windows) windows = builder->facts(key.value.column).bounds;
   const bool accumulates = accumulates_live_values(*input, keys, *builder);
+  // An update that adds a quantile must neither discard the values of another, nor use an older count.
+  const bool splits_fractions = accumulates && input->is_live && !input->has_changes;
+  std::vector<Call> calls = written;
+  if (!accumulates || !input->is_live || !reads_appended_rows({input}) || input->has_windows)
+    count_values_plainly(&calls);
   if (accumulates && fit_one_live_aggregate(calls, input))
     return accumulated({input, keys, in_one_piece(calls, windows, at, builder)}, at, builder);
   const auto needs_sorting = [](const Call& call) {
@@ -236,8 +252,6 @@ RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, c
   if (builder->accumulates_values && !input->is_live && !input->has_changes && !input->has_windows &&
       std::ranges::all_of(calls, has_finite_accumulator))
     return builder->aggregate(input, keys, in_one_piece(calls, windows, at, builder), at);
-  // An update that adds a quantile must not discard the values of another.
-  const bool splits_fractions = accumulates && input->is_live && !input->has_changes;
   std::vector<GroupedCalls> groups = {{input, keys, {}}};
   // On live input, each piece would keep and join all results again for every change.
   const bool has_pieces = std::ranges::any_of(calls, [&](const Call& call) { return !share_input(calls[0], call); });

@@ -23,6 +23,8 @@ RelationPtr asof_join(JoinKind kind, const RelationPtr& left, const RelationPtr&
 // Calls of these names take a value and a fraction. They give the value just below or above that fraction of the sorted
 // values, or the first one that reaches it.
 constexpr std::string_view kValueBelow = "value_below", kValueAbove = "value_above", kValueReaching = "value_reaching";
+// The number of values between which those interpolate. It has their arguments, so that it stays in their aggregate.
+constexpr std::string_view kValueCount = "value_count";
 
 // These take a value. They give the most frequent one, a list with a sort_entry() of [value, count] for each value, and
 // the length that this list should have.

@@ -383,8 +383,12 @@ Expr Binder::quantile_call(Call call, const DataType& result_type, std::vector<C
     return bind_function(function, std::move(arguments), at, &builder_);
   };
   const Expr below = pick(kValueBelow), above = pick(kValueAbove);
-  const Expr count = add_call({.function = "count", .arguments = {call.arguments[0]}, .is_distinct = call.is_distinct},
-                              types::kBigint, calls);
+  Call counted{.function = "count", .arguments = {call.arguments[0]}, .is_distinct = call.is_distinct};
+  if (builder_.rules->accumulates_live_values) {
+    counted.function = kValueCount;
+    counted.arguments = call.arguments;
+  }
+  const Expr count = add_call(std::move(counted), types::kBigint, calls);
   const Expr place = apply("*", {fraction, apply("-", {count, integer_expr(1)})});
   const Expr share = apply("-", {place, apply("floor", {place})}),
              weight = call_expr("cast_float", types::kDouble, {share});
