@@ -152,6 +152,9 @@ struct TaskSpec {
   // If it is set, this is a member of a circuit (engine/circuit/circuit.h). The id is that of the circuit's last
   // operator, whose task runs all members and has their only log.
   std::optional<TaskId> circuit = {};
+  // A join in a circuit has bit 0 if it does not store its left input, and bit 1 for the right one. It finds those rows
+  // in earlier members instead (R11).
+  uint32_t unstored_sides = 0;
 };
 
 constexpr size_t kMaxInputs = 64;
@@ -167,6 +170,14 @@ inline std::vector<uint32_t> chain_numbers(const TaskSpec& task) {
   for (uint32_t input = 0; input <= task.joined_chains.size(); ++input) numbers.push_back(input);
   for (uint32_t fork = 1; fork <= task.forks.size(); ++fork) numbers.push_back(chain_number(0, fork));
   return numbers;
+}
+// Returns the operators that the rows of an input pass in this task, up to the end of a fork.
+inline std::vector<OperatorSpecPtr> operators_of(const TaskSpec& task, uint32_t input, uint32_t fork) {
+  if (fork == 0) return chain_of(task, input);
+  const Fork& last = task.forks[fork - 1];
+  std::vector<OperatorSpecPtr> operators = operators_of(task, input, last.from);
+  operators.insert(operators.end(), last.chain.begin(), last.chain.end());
+  return operators;
 }
 // A clock task passes its rows on unchanged, and keeps the clocks of their partitions for the next stage (T7).
 inline bool is_clock_task(const TaskSpec& task) {

@@ -11,6 +11,7 @@
 
 namespace rs {
 class Chain;
+struct Graph;
 struct TaskSpec;
 class KeyFilter;
 class Scratch;
@@ -62,6 +63,14 @@ struct ResultTiming {
   bool waits_for_window_end = false;  // It emits nothing unless last_end() changes.
 };
 
+// Where an operator runs in a circuit. It may read the states of earlier members, which have applied each epoch before
+// it does (R10).
+struct CircuitPlace {
+  const Graph& graph;
+  TaskId id;
+  std::function<StatefulOperator*(TaskId)> earlier_member;
+};
+
 // What a DURABLE task gives to its operator. The pointers outlive the operator.
 struct StatefulContext {
   bool emit_changes = false;        // Emit after each epoch. Otherwise an aggregate emits only after the final one.
@@ -76,6 +85,8 @@ struct StatefulContext {
   // It is set if exactly the chain, the forks and the outputs of this task get the results. It is valid during the
   // call.
   const TaskSpec* task = nullptr;
+  uint32_t unstored_sides = 0;            // See TaskSpec.
+  const CircuitPlace* circuit = nullptr;  // It is null unless a circuit will run the operator.
 };
 
 // How an operator or its combiner uses its lines. From this, a columnar source learns what it need not read.

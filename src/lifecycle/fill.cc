@@ -15,6 +15,7 @@
 #include "lifecycle/past_rows.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/ends/views/views.h"
+#include "operators/weighted/join_paths.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/state.h"
 #include "operators/weighted/stored_results.h"
@@ -134,10 +135,20 @@ class Fill::Steps {
     const SourceRecord& last = history.sources.back().record;
     epoch_ = {.epoch = last.epoch, .time_ns = last.time_ns, .is_filling = true};
     epoch_.progress.epoch_micros = epoch_.time_ns / 1000;
-    for (const uint32_t group : setup_.filled) connect_filled(group);
+    for (const uint32_t group : setup_.filled) is_kept_join(group) ? connect_kept_join(group) : connect_filled(group);
     for (FillSide* const side : {&old_, &new_})
       for (auto& [group, node] : side->nodes) add_steps(side, group, &node);
+    for (auto& [group, node] : kept_joins_) add_storing_steps(log_of(group), &node);
     return true;
+  }
+
+  bool is_kept_join(uint32_t group) const { return setup_.origins[group] && new_.graph.task(group).right_from > 0; }
+  uint32_t origin_of(const FillSide* side, uint32_t group) const {
+    return side == &old_ ? group : setup_.origins[group].value();
+  }
+  TaskId log_of(uint32_t group) const {
+    const auto place = std::ranges::find(setup_.filled, group) - setup_.filled.begin();
+    return TaskId(setup_.first_log.value + static_cast<uint32_t>(place));
   }
 
   FillNode& node_of(FillSide* side, uint32_t group, PastRows::Way way) {
@@ -147,7 +158,25 @@ class Fill::Steps {
     node.way = way;
     const bool is_end = side == &new_ && (group == new_.graph.views() || weighted::gate_of(node.task) != nullptr);
     if (way == PastRows::Way::kComputed && !is_end) connect(side, side->graph.edges_into(group), &node);
+    if (way == PastRows::Way::kInput)
+      connect_unstored(side, group, old_.graph.task(origin_of(side, group)).unstored_sides, &node);
     return node;
+  }
+
+  // The state of a join has the errors of both its inputs, also of those whose rows it has not stored (R11).
+  void connect_unstored(FillSide* side, uint32_t group, uint32_t sides, FillNode* to) {
+    for (const GroupEdge* edge : side->graph.edges_into(group))
+      if (weighted::is_unstored(sides, edge->is_right ? kRightSide : kLeftSide))
+        node_of(side, edge->from, side->past.way(*edge))
+            .routes.emplace_back(*edge, FillRoute::Options{edge->output->combine, 0, true}, &to->input, &spool_);
+  }
+
+  // The join keeps its state, and gets the rows of the sides that it stores only in the new plan.
+  void connect_kept_join(uint32_t group) {
+    const TaskSpec& task = new_.graph.task(group);
+    const uint32_t sides = old_.graph.task(origin_of(&new_, group)).unstored_sides & ~task.unstored_sides;
+    FillNode& node = kept_joins_.try_emplace(group, task, setup_.scratch).first->second;
+    if (!broken(Variant::kJoinSideNotFilled)) connect_unstored(&new_, group, sides, &node);
   }
 
   bool has_quarantine() const {
@@ -212,23 +241,39 @@ class Fill::Steps {
   }
 
   void add_steps(FillSide* side, uint32_t group, FillNode* node) {
-    const auto filled = std::ranges::find(setup_.filled, group);
-    const bool is_filled = side == &new_ && filled != setup_.filled.end();
-    const TaskId log(setup_.first_log.value + static_cast<uint32_t>(filled - setup_.filled.begin()));
+    const bool is_filled = side == &new_ && std::ranges::count(setup_.filled, group) > 0 && !is_kept_join(group);
+    const TaskId log = log_of(group);
     if (side == &new_ && group == new_.graph.views()) return add_views_steps(log, node);
     if (node->task.kind == TaskKind::kTransparent) return add_passing_step(node);
-    if (node->way != PastRows::Way::kComputed) add_reading_steps(side == &old_ ? group : *setup_.origins[group], node);
+    if (node->way != PastRows::Way::kComputed) add_reading_steps(origin_of(side, group), node);
     if (node->way == PastRows::Way::kLines || node->way == PastRows::Way::kTotals) return;
     steps_.emplace_back([node] { return (node->work = node->make_work()) != nullptr; });
     if (node->replaces) add_replacing_steps(node);
     if (weighted::gate_of(node->task) != nullptr) add_input(weighted::hold_entry(awaits_input_), node);
     add_running_step(node);
-    if (is_filled)
-      add_writing_steps(log, [node](SectionWriter* writer) {
+    add_closing_steps(is_filled ? std::optional(log) : std::nullopt, node);
+  }
+
+  void add_closing_steps(std::optional<TaskId> log, FillNode* node) {
+    if (log)
+      add_writing_steps(*log, [node](SectionWriter* writer) {
         uint64_t bytes = 0;
         return put_groups(node->work->state(), writer, &bytes);
       });
     steps_.emplace_back([node] { return (node->work = nullptr) == nullptr; });
+  }
+
+  void add_storing_steps(TaskId log, FillNode* node) {
+    steps_.emplace_back([node]() -> StatusOr<bool> {
+      if (node->work == nullptr) node->work = node->make_work();
+      std::deque<Chunk>& chunks = node->input.chunks;
+      if (chunks.empty()) return true;
+      RS_ASSIGN_OR_RETURN(chunk, loaded(std::move(chunks.front())));
+      chunks.pop_front();
+      RS_RETURN_IF_ERROR(weighted::store_join_input(*chunk.payload, node->work->state()));
+      return false;
+    });
+    add_closing_steps(log, node);
   }
 
   void add_passing_step(FillNode* node) {
@@ -259,10 +304,14 @@ class Fill::Steps {
     });
   }
 
-  // A log can be opened only once, so a state stays for all nodes that read it.
+  // A log can be opened only once, so a state stays for all nodes that read it. A join is read by its old plan,
+  // because the new one may drop the rows of a side.
   void add_reading_steps(uint32_t old_group, FillNode* node) {
     const auto [found, is_new] = stored_.try_emplace(old_group);
-    if (is_new) add_loading_step(old_group, &(found->second = node->make_work()));
+    if (is_new) {
+      const TaskSpec& task = node->task.right_from > 0 ? old_.graph.task(old_group) : node->task;
+      add_loading_step(old_group, &(found->second = make_fold_work(task, &node->chain, setup_.scratch)));
+    }
     AggregateState* const state = found->second->state();
     steps_.emplace_back([this, node, state]() -> StatusOr<bool> {
       RS_ASSIGN_OR_RETURN(is_done, read_step(state, node));
@@ -383,6 +432,7 @@ class Fill::Steps {
   ClosedEpoch epoch_;
   OpenLog pacer_;
   std::map<uint32_t, std::unique_ptr<StatefulOperator>> stored_;  // By the old group.
+  std::map<uint32_t, FillNode> kept_joins_;                       // By the new group.
   std::deque<OpenLog> written_;
   std::vector<uint32_t> replaced_sinks_;  // By GatedSink::id.
   std::deque<FillStep> steps_;

@@ -21,6 +21,7 @@
 #include "operators/ends/gate/gate.h"
 #include "operators/ends/rows/rows.h"
 #include "operators/ends/views/views.h"
+#include "operators/weighted/join_paths.h"
 #include "operators/weighted/specs.h"
 #include "plan/group_graph.h"
 #include "plan/lowering/table_layouts.h"
@@ -102,6 +103,18 @@ Status continue_gates(const GroupGraph& before, const GroupGraph& groups, uint32
     after->tasks[groups.tasks(group)[0].value].fold = weighted::gate_verb(std::move(gate));
   }
   return Ok();
+}
+
+// R11: a fill gives a kept join the rows of each side that only the new plan stores.
+JobChange with_filled_joins(const Graph& before, const Graph& after, JobChange change) {
+  const GroupGraph old_groups(before), groups(after);
+  for (uint32_t group = 0; group < groups.size(); ++group) {
+    const std::optional<uint32_t> origin = change.groups[group];
+    if (origin && (old_groups.task(*origin).unstored_sides & ~groups.task(group).unstored_sides) != 0)
+      change.filled.push_back(group);
+  }
+  std::ranges::sort(change.filled);
+  return change;
 }
 
 void set_views(std::vector<views::Definition> views, Graph* graph) {
@@ -354,10 +367,15 @@ class Rebuild {
     for (const GroupEdge* edge : edges) {
       const PastRows::Way way = past_->way(*edge);
       if (way == PastRows::Way::kNone || !seen_.insert(edge->from).second) continue;
-      if (way == PastRows::Way::kComputed)
-        note_reads(new_.edges_into(edge->from));
-      else
-        change_->read_groups.push_back(change_->groups[edge->from].value());
+      GroupEdges earlier = new_.edges_into(edge->from);
+      if (way != PastRows::Way::kComputed) {
+        const uint32_t unstored =
+            old_.task(change_->read_groups.emplace_back(change_->groups[edge->from].value())).unstored_sides;
+        std::erase_if(earlier, [&](const GroupEdge* input) {
+          return !weighted::is_unstored(unstored, input->is_right ? kRightSide : kLeftSide);
+        });
+      }
+      note_reads(earlier);
     }
   }
 
@@ -681,7 +699,7 @@ StatusOr<JobChange> rebuild_job(const ComparedJob& before, const JobIdentity& id
   list_limits(before.graph, *after, &change.lines);
   if (change.lines.empty()) change.lines.emplace_back("keep all states, and change only the plan");
   change.rebuilds = true;
-  return std::move(change);
+  return with_filled_joins(before.graph, *after, std::move(change));
 }
 
 }  // namespace
@@ -748,7 +766,7 @@ StatusOr<JobChange> continue_job(const ComparedJob& before, const JobIdentity& i
   const GroupGraph old_groups(before.graph), groups(*after);
   RS_RETURN_IF_ERROR(continue_gates(old_groups, groups, options.layout, &change.groups, after));
   continue_missed_slots(old_groups, groups, change.groups, after);
-  return std::move(change);
+  return with_filled_joins(before.graph, *after, std::move(change));
 }
 
 }  // namespace rs

@@ -32,10 +32,13 @@ StatusOr<JobPlan> plan_start(const JobSpec& job, const std::vector<ResolvedInput
     RS_ASSIGN_OR_RETURN(stored, decode_plan(earlier.of_state));
     std::vector<std::optional<uint32_t>> same_inputs;
     for (uint32_t input = 0; input < inputs.size(); ++input) same_inputs.emplace_back(input);
-    if (earlier.replaces_tasks)
+    if (earlier.replaces_tasks) {
       keep_table_layouts(stored.graph, same_inputs, &graph);
-    else
+      for (size_t id = 0; id < std::min(graph.tasks.size(), stored.graph.tasks.size()); ++id)
+        graph.tasks[id].unstored_sides = stored.graph.tasks[id].unstored_sides;
+    } else {
       use_stored_tasks(std::move(stored.graph), &graph);
+    }
   }
   return with_quarantines(std::move(plan), options);
 }

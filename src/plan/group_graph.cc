@@ -20,14 +20,6 @@ GroupEdges edges_for_which(GroupEdges edges, const Test& test) {
 
 }  // namespace
 
-std::vector<OperatorSpecPtr> operators_of(const TaskSpec& task, uint32_t input, uint32_t fork) {
-  if (fork == 0) return chain_of(task, input);
-  const Fork& last = task.forks[fork - 1];
-  std::vector<OperatorSpecPtr> operators = operators_of(task, input, last.from);
-  operators.insert(operators.end(), last.chain.begin(), last.chain.end());
-  return operators;
-}
-
 bool reads_source_weights(const std::vector<OperatorSpecPtr>& operators, const OperatorSpecPtr& combiner) {
   const auto reads = [](const OperatorSpecPtr& spec) {
     const rows::Program* const program = spec ? spec->row_input().program : nullptr;

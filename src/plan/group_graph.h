@@ -11,9 +11,6 @@
 
 namespace rs {
 
-// Returns the operators that the rows of an input pass in this task, up to the end of a fork.
-std::vector<OperatorSpecPtr> operators_of(const TaskSpec& task, uint32_t input, uint32_t fork);
-
 struct GroupEdge {
   uint32_t from = 0, to = 0;
   const OutputSpec* output = nullptr;           // Of the sender's first task.

@@ -65,7 +65,8 @@ Circuit::Circuit(const Graph& graph, const Host& host) : graph_(graph), host_(ho
     TaskCounters* const counters = id == id_ ? host.counters : &counters_[id];
     counters->outputs = std::vector<OutputCounters>(spec.outputs.size());
     Scratch* const scratch = id == id_ ? host.world.scratch : host.world.members.at(id).scratch;
-    if (spec.fold) members_.push_back(std::make_unique<CircuitMember>(graph, id, scratch, counters));
+    CircuitPlace place{graph, id, [this](TaskId earlier) { return find(earlier)->work(); }};
+    if (spec.fold) members_.push_back(std::make_unique<CircuitMember>(std::move(place), scratch, counters));
   }
   for (const auto& member : members_) connect(member.get());
   for (const ChannelId channel : host.spec.in) inputs_.push_back(input_of(channel));

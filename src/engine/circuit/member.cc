@@ -9,17 +9,18 @@
 #include "engine/time/input_status.h"
 
 namespace rs {
-CircuitMember::CircuitMember(const Graph& graph, TaskId id, Scratch* scratch, TaskCounters* counters)
-    : id_(id),
-      spec_(graph.tasks[id.value]),
+CircuitMember::CircuitMember(CircuitPlace place, Scratch* scratch, TaskCounters* counters)
+    : place_(std::move(place)),
+      id_(place_.id),
+      spec_(place_.graph.tasks[id_.value]),
       scratch_(scratch),
       counters_(*counters),
       spool_(scratch),
-      router_(spec_, this, graph.max_line_bytes),
+      router_(spec_, this, place_.graph.max_line_bytes),
       chain_(spec_, &router_),
-      work_(make_fold_work(spec_, &chain_, scratch, nullptr, graph.job_id)) {
+      work_(make_fold_work(spec_, &chain_, scratch, nullptr, place_.graph.job_id, &place_)) {
   RS_CHECK(work_->state() != nullptr, "the operators of a circuit have states");
-  if (graph.quarantines_only_late_rows) router_.keep_only_late_rows();
+  if (place_.graph.quarantines_only_late_rows) router_.keep_only_late_rows();
   router_.set_partition(
       ChunkPartition{results_partition(spec_.circuit.value())});  // It is for a sink in a stream (T7).
   for (size_t i = 0; i < spec_.outputs.size(); ++i)

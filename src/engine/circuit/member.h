@@ -21,11 +21,12 @@ class CircuitMember final : ChunkSink {
  public:
   using Receiver = std::function<void(Chunk)>;
 
-  // All arguments must outlive it. `scratch` may be null.
-  CircuitMember(const Graph& graph, TaskId id, Scratch* scratch, TaskCounters* counters);
+  // The graph and the other arguments must outlive it. `scratch` may be null.
+  CircuitMember(CircuitPlace place, Scratch* scratch, TaskCounters* counters);
   void add_receiver(Receiver receiver);  // Call it for each out-channel, in the order of the outputs.
 
   TaskId id() const { return id_; }
+  StatefulOperator* work() { return work_.get(); }
   AggregateState* state() { return work_->state(); }
   Chain* chain(size_t number) { return number == 0 ? &chain_ : router_.fork_chain(number); }
   Deadline deadline();
@@ -46,6 +47,7 @@ class CircuitMember final : ChunkSink {
   void begin_epoch(Epoch epoch, const SetClocks& clocks);
   Status feed(uint64_t* step_bytes);
 
+  const CircuitPlace place_;
   const TaskId id_;
   const TaskSpec& spec_;
   Scratch* const scratch_;

@@ -50,6 +50,8 @@ TaskSpec task_of_circuit(const Graph& graph, TaskId task) {
 
 // Each channel from a member leads to a sink, or to a task that runs with its circuit or after it.
 bool are_circuits_sound(const Graph& graph) {
+  const auto lacks_rows = [](const TaskSpec& task) { return task.unstored_sides != 0 && !task.circuit; };
+  if (std::ranges::any_of(graph.tasks, lacks_rows)) return false;
   if (!has_circuit(graph)) return true;
   for (uint32_t id = 0; id < graph.tasks.size(); ++id)
     if (const std::optional<TaskId> last = graph.tasks[id].circuit)

@@ -9,7 +9,8 @@
 
 namespace rs {
 std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch,
-                                                 const KeyFilters* filters, uint64_t job_id) {
+                                                 const KeyFilters* filters, uint64_t job_id,
+                                                 const CircuitPlace* circuit) {
   RS_CHECK(spec.fold != nullptr, "the task has a built-in operator");
   const bool tracks_oldest_time = std::ranges::any_of(
       spec.outputs, [](const OutputSpec& output) { return output.awaits_open_windows || output.carries_partitions; });
@@ -18,6 +19,8 @@ std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* ch
   if (filters != nullptr) context.key_filters = {filters->of(spec.in.front()), filters->of(spec.in.back())};
   context.number = spec.number;
   context.job_id = job_id;
+  context.unstored_sides = spec.unstored_sides;
+  context.circuit = circuit;
   if (chain->has_router() && spec.repairs.empty()) context.task = &spec;
   return spec.fold->make_stateful(context);
 }

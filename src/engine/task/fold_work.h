@@ -14,7 +14,8 @@ class KeyFilters;
 
 // The operator of a task that has a `fold`.
 std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch,
-                                                 const KeyFilters* filters = nullptr, uint64_t job_id = 0);
+                                                 const KeyFilters* filters = nullptr, uint64_t job_id = 0,
+                                                 const CircuitPlace* circuit = nullptr);
 
 bool are_combiners_full(const ChunkRouter& router, const Spool& spool);
 // Closes the router's chunks, and gives the later ones another origin. *flushes counts these calls in the epoch.

@@ -1,8 +1,10 @@
 // Inner and left joins of weighted rows.
 //
-// The rows of both inputs with one key are one group. Each change is paired with the other side as that is at the
-// moment, deletions first (R2). A row that expires is stored a second time, after a further letter and the time of its
-// expiry. With a range, a change meets only some rows of the other side (ranged_rows.h).
+// The rows of both inputs with one key are one group. The changes of many groups are gathered before any is applied, so
+// that the rows of an unstored input (join_inputs.h) are found for all of them at once. Each change is paired with the
+// other side as that is at the moment, deletions first (R2). A row that expires is stored a second time, after a
+// further letter and the time of its expiry. With a range, a change meets only some rows of the other side
+// (ranged_rows.h).
 #include <algorithm>
 #include <array>
 #include <optional>
@@ -13,6 +15,7 @@
 #include "base/variants.h"
 #include "operators/aggregate/stats/big_number.h"
 #include "operators/over/row_buffer.h"
+#include "operators/weighted/join_inputs.h"
 #include "operators/weighted/join_rows.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/ranged_rows.h"
@@ -91,13 +94,15 @@ class WeightedJoinOperator final : public OrderedJoin {
  public:
   WeightedJoinOperator(const JoinSpec& spec, const StatefulContext& context)
       : OrderedJoin(spec, EpochInput::Order::kAny, context),
-        matches_(&state_.rows()),
-        probe_(&state_.rows()),
+        inputs_(spec, context, &state_.rows()),
+        matches_{Cursor(&inputs_.rows(kLeftSide)), Cursor(&inputs_.rows(kRightSide))},
+        expiring_(&state_.rows()),
         in_range_(&state_.rows()),
-        insertions_(context.scratch, 1) {
+        changes_(context.scratch, 1) {
     if (spec.range) state_.keep_rows_in(&ranged_.emplace(*spec.range));
   }
 
+  JoinInputs& inputs() { return inputs_; }
   Deadline deadline(const TimeProgress&) override { return {state_.values(Values::kCurrent).next_due()}; }
 
  private:
@@ -106,12 +111,21 @@ class WeightedJoinOperator final : public OrderedJoin {
     int64_t weight = 0;
   };
 
+  // Its changes are those in changes_ from `begin` up to `end`. The arrays are by side.
+  struct ChangedGroup {
+    std::string key;
+    uint64_t hash = 0, begin = 0, end = 0;
+    std::array<bool, 2> has_changes = {};
+    std::array<bool, 2> has_new_rows = {};  // They have just been found, so they already include the changes.
+  };
+
   Steps apply_epoch() override {
     while (const std::optional<Group> key = take_due(Values::kCurrent, now_micros())) {
       co_await forget_expired_rows(*key);
       co_await pause();
     }
     co_await update_groups();
+    co_await apply_gathered();
   }
 
   void note_expiry(const Group& key, std::string_view row, int64_t copies) {
@@ -122,58 +136,119 @@ class WeightedJoinOperator final : public OrderedJoin {
 
   // The pairs of a forgotten row stay in the result.
   Steps forget_expired_rows(Group key) {
-    for (matches_.seek(key, {&kExpiringRow, 1}); matches_.is_valid() && time_of(matches_.row()) <= now_micros();
-         matches_.next()) {
-      const std::string_view row = matches_.row().substr(kTimedBytes);
-      add_row(key, matches_.row(), -matches_.count());
-      add_row(key, ranged_ ? ranged_->kept(row) : row, -matches_.count());
+    for (expiring_.seek(key, {&kExpiringRow, 1}); expiring_.is_valid() && time_of(expiring_.row()) <= now_micros();
+         expiring_.next()) {
+      const std::string_view row = expiring_.row().substr(kTimedBytes);
+      add_row(key, expiring_.row(), -expiring_.count());
+      add_row(key, ranged_ ? ranged_->kept(row) : row, -expiring_.count());
       if (row[0] == kRightRow && leaves_unmatched_rows(key)) {
-        add_row(key, row, matches_.count());
-        note_expiry(key, row, matches_.count());
+        add_row(key, row, expiring_.count());
+        note_expiry(key, row, expiring_.count());
       }
       co_await pause();
     }
-    matches_.seek(key, {&kExpiringRow, 1});
-    set_due(Values::kCurrent, key, matches_.is_valid() ? std::optional(time_of(matches_.row())) : std::nullopt);
+    expiring_.seek(key, {&kExpiringRow, 1});
+    set_due(Values::kCurrent, key, expiring_.is_valid() ? std::optional(time_of(expiring_.row())) : std::nullopt);
   }
 
   // Left rows without a right one would seem to have been emitted with nulls, so the last right row outlasts them.
   bool leaves_unmatched_rows(const Group& key) {
     if (!spec_.marks_matches()) return false;
-    probe_.seek(key, {&kRightRow, 1});
-    if (is_on(kRightRow, probe_)) return false;
-    probe_.seek(key, "");
-    return is_on(kLeftRow, probe_);
+    Cursor& probe = matches_[kRightSide];
+    probe.seek(key, {&kRightRow, 1});
+    if (is_on(kRightRow, probe)) return false;
+    probe.seek(key, "");
+    return is_on(kLeftRow, probe);
   }
 
   Steps update(Group group) override {
-    RS_CHECK(insertions_.first() == insertions_.end(), "the insertions of the previous key have been applied");
+    constexpr size_t kMostGroups = 512, kMostKeyBytes = size_t{256} << 10;
+    ChangedGroup changed{std::string(group.bytes), group.hash, changes_.end()};
     for (; input_.is_in(group); input_.pop()) {
       const Change& change = input_.front();
       if (group.bytes.empty()) {
         emit(pair_of(typed_part(change.row), right_nulls_), change.weight);
-      } else if (KeptChange& limit = limits_[change.weight < 0 ? 0 : 1]; limit.weight == 0 && is_unused(change.row)) {
-        limit.row = ranged_.value().kept(change.row);
-        limit.weight = change.weight;
-      } else if (change.weight < 0 || broken(Variant::kJoinInsertsFirst)) {
-        co_await apply(group, change.row, change.weight);
       } else {
         row_.clear();
         put_fixed(&row_, change.weight);
-        insertions_.push(row_.append(change.row));
+        changes_.push(row_.append(change.row));
+        changed.has_changes.at(side_of_row(change.row)) = true;
+      }
+      co_await pause();
+    }
+    changed.end = changes_.end();
+    gathered_.push_back(std::move(changed));
+    gathered_key_bytes_ += group.bytes.size();
+    if (gathered_.size() == kMostGroups || gathered_key_bytes_ >= kMostKeyBytes) co_await apply_gathered();
+  }
+
+  // The result has no weight after an error, and is valid until the next call.
+  Change change_at(uint64_t index) {
+    const std::string_view stored = changes_.at(index);
+    if (stored.empty()) return {};
+    return {.row = stored.substr(sizeof(int64_t)), .weight = ByteReader(stored).fixed<int64_t>()};
+  }
+
+  Steps apply_gathered() {
+    inputs_.begin_reading();
+    for (const size_t side : {kLeftSide, kRightSide}) {
+      for (ChangedGroup& changed : gathered_)
+        if (changed.has_changes.at(1 - side))
+          changed.has_new_rows.at(side) = inputs_.request(side, {changed.key, changed.hash});
+      co_await inputs_.load(side, pause());
+    }
+    for (const ChangedGroup& changed : gathered_) co_await apply_changes(changed);
+    inputs_.end_reading();
+    for (const size_t side : {kLeftSide, kRightSide}) fail(inputs_.rows(side).make_room());
+    fail(changes_.status());
+    changes_.drop_before(changes_.end());
+    gathered_.clear();
+    gathered_key_bytes_ = 0;
+  }
+
+  // R11: the rows that were found are first taken back to what they were before the epoch.
+  Steps apply_changes(const ChangedGroup& changed) {
+    const Group group(changed.key, changed.hash);
+    for (const size_t side : {kLeftSide, kRightSide})
+      has_group_.at(side) = changed.has_changes.at(side) && inputs_.has(side, group);
+    const bool takes_back = changed.has_changes[kLeftSide] && changed.has_changes[kRightSide] &&
+                            changed.has_new_rows != std::array{false, false} && !broken(Variant::kJoinFindsNewRows);
+    for (uint64_t i = changed.begin; takes_back && i < changed.end; ++i) {
+      const Change change = change_at(i);
+      if (change.weight != 0 && changed.has_new_rows.at(side_of_row(change.row)))
+        keep(group, change.row, -change.weight);
+      co_await pause();
+    }
+    uint64_t inserted_limit = changed.end;
+    const auto comes_first = [](const Change& change) {
+      return change.weight < 0 || broken(Variant::kJoinInsertsFirst);
+    };
+    for (uint64_t i = changed.begin; i < changed.end; ++i) {
+      const Change change = change_at(i);
+      if (change.weight == 0) break;
+      if (KeptChange& limit = limits_[change.weight < 0 ? 0 : 1]; limit.weight == 0 && is_unused(change.row)) {
+        limit = {std::string(ranged_.value().kept(change.row)), change.weight};
+        if (change.weight > 0) inserted_limit = i;
+      } else if (comes_first(change)) {
+        co_await apply(group, change.row, change.weight);
       }
       co_await pause();
     }
     if (limits_[0].weight != 0 || limits_[1].weight != 0) co_await move_limit(group);
-    for (uint64_t i = insertions_.first(); i < insertions_.end(); ++i) {
-      const std::string_view stored = insertions_.at(i);
-      if (stored.empty()) break;
-      co_await apply(group, stored.substr(sizeof(int64_t)), ByteReader(stored).fixed<int64_t>());
+    for (uint64_t i = changed.begin; i < changed.end; ++i) {
+      const Change change = change_at(i);
+      if (change.weight == 0) break;
+      if (!comes_first(change) && i != inserted_limit) co_await apply(group, change.row, change.weight);
       co_await pause();
     }
-    fail(insertions_.status());
-    insertions_.drop_before(insertions_.end());
     if (spec_.marks_matches()) co_await emit_differences();
+  }
+
+  // An unstored input needs its own change only if the key is cached.
+  void keep(const Group& group, std::string_view row, int64_t weight) {
+    const size_t side = side_of_row(row);
+    if (inputs_.stores(side)) return add_row(group, row, weight);
+    if (has_group_.at(side) && inputs_.add_cached(group, row, weight) < 0) fail_negative_count(typed_part(row));
   }
 
   bool is_unused(std::string_view row) const {
@@ -230,22 +305,22 @@ class WeightedJoinOperator final : public OrderedJoin {
   // Rows without a match are collected as differences, because one may lose its last match and gain another.
   Steps apply_to_all(Group group, std::string_view row, int64_t weight) {
     const bool is_left = row[0] == kLeftRow;
-    if (weight < 0) add_row(group, row, weight);
+    Cursor &matches = matches_.at(1 - side_of_row(row)), &probe = matches_.at(side_of_row(row));
+    if (weight < 0) keep(group, row, weight);
     bool has_match = false, is_only_match = false;
-    for (seek_matches(group, row, &matches_); is_match(row, matches_); matches_.next()) {
-      const std::string_view own = typed_part(row), other = typed_part(matches_.row());
-      emit_pair({is_left ? own : other, is_left ? other : own}, copies_of_pair(weight, matches_.count()));
+    for (seek_matches(group, row, &matches); is_match(row, matches); matches.next()) {
+      const std::string_view own = typed_part(row), other = typed_part(matches.row());
+      emit_pair({is_left ? own : other, is_left ? other : own}, copies_of_pair(weight, matches.count()));
       if (spec_.marks_matches() && !is_left && (!has_match || spec_.within_micros)) {
-        seek_matches(group, matches_.row(), &probe_);
-        is_only_match = !is_match(matches_.row(), probe_);
+        seek_matches(group, matches.row(), &probe);
+        is_only_match = !is_match(matches.row(), probe);
       }
-      if (is_only_match)
-        add_difference(pair_of(other, right_nulls_), weight < 0 ? matches_.count() : -matches_.count());
+      if (is_only_match) add_difference(pair_of(other, right_nulls_), weight < 0 ? matches.count() : -matches.count());
       has_match = true;
       co_await pause();
     }
     if (spec_.marks_matches() && is_left && !has_match) add_difference(pair_of(typed_part(row), right_nulls_), weight);
-    if (weight > 0) add_row(group, row, weight);
+    if (weight > 0) keep(group, row, weight);
     if (spec_.expires[is_left ? kLeftSide : kRightSide]) note_expiry(group, row, weight);
   }
 
@@ -261,13 +336,18 @@ class WeightedJoinOperator final : public OrderedJoin {
            read_sortable(cursor.row().substr(1)) <= read_sortable(row.substr(1)) + *spec_.within_micros;
   }
 
-  Cursor matches_, probe_;
+  JoinInputs inputs_;
+  std::array<Cursor, 2> matches_;  // By the side that they read.
+  Cursor expiring_;
   std::optional<RangedRows> ranged_;
   RangeCursor in_range_;
   // The first deletion and the first insertion of the unused side. They follow all other deletions of the group, and
   // precede its other insertions.
   std::array<KeptChange, 2> limits_;
-  over::RowBuffer insertions_;  // Those of the present group, each after its weight.
+  std::vector<ChangedGroup> gathered_;
+  size_t gathered_key_bytes_ = 0;
+  over::RowBuffer changes_;             // Each row follows its weight.
+  std::array<bool, 2> has_group_ = {};  // By side: see JoinInputs::has(). It is set only for a side that changes.
   std::string row_, from_, kept_, nulls_, flagged_;
 };
 }  // namespace
@@ -275,6 +355,8 @@ class WeightedJoinOperator final : public OrderedJoin {
 std::unique_ptr<Combiner> make_sender(const WeightedJoinInput& spec) {
   return std::make_unique<WeightedJoinSender>(spec);
 }
+
+JoinInputs& inputs_of_join(StatefulOperator* join) { return dynamic_cast<WeightedJoinOperator&>(*join).inputs(); }
 
 std::unique_ptr<StatefulOperator> make_operator(const JoinSpec& spec, const StatefulContext& context) {
   RS_CHECK(spec.has_ordered_state() && !spec.windows, "other joins have buckets");

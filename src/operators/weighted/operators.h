@@ -36,4 +36,10 @@ std::unique_ptr<StatefulOperator> make_operator(const WeightsToUpserts& spec, co
 std::unique_ptr<StatefulOperator> make_operator(const FinalRows& spec, const StatefulContext& context);
 std::unique_ptr<StatefulOperator> make_operator(const KeptRows& spec, const StatefulContext& context);
 std::unique_ptr<StatefulOperator> make_operator(const TemporalFilter& spec, const StatefulContext& context);
+
+// What the later members of a circuit read. REQUIRES: the operator is a table, or a join of weighted rows.
+struct SharedTable;
+class JoinInputs;
+SharedTable& shared_table_of(StatefulOperator* table);
+JoinInputs& inputs_of_join(StatefulOperator* join);
 }  // namespace rs::weighted

@@ -254,11 +254,14 @@ int64_t OrderedStore::step_back(const Group& group, std::string* row) {
   }
 }
 
-void OrderedStore::clear(const Group& only_group) {
+void OrderedStore::clear() {
   RS_CHECK(!has_scanned_roots_, "no scan is under way");
-  if (pages_.keys() == 0 && !roots_.has_spilled()) return roots_.erase(only_group);
   roots_.clear();
   pages_.clear();
+}
+
+void OrderedStore::clear(const Group& only_group) {
+  pages_.keys() == 0 && !roots_.has_spilled() ? roots_.erase(only_group) : clear();
 }
 
 StatusOr<bool> OrderedStore::scan_step(const Visit& visit) {

@@ -4,6 +4,7 @@
 // searches a number of pages that is logarithmic in the size of its group. Pages are never merged; an empty one is
 // removed. The rules of StateStore about make_room() and errors apply.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -27,6 +28,8 @@ class OrderedStore {
   int64_t add(const Group& group, std::string_view row, int64_t weight);
   // Replaces *row with the greatest row before it, and returns its count. Returns zero if there is none.
   int64_t step_back(const Group& group, std::string* row);
+  bool has(const Group& group) { return roots_.get(group).has_value(); }
+  void clear();
   void clear(const Group& only_group);  // REQUIRES: no other group has rows.
   // Visits the next few MiB of rows, in no order. See StateStore::scan_step().
   StatusOr<bool> scan_step(const Visit& visit);
@@ -37,6 +40,7 @@ class OrderedStore {
   }
   void prefetch(std::span<const Group> groups) const { roots_.prefetch(groups); }
   Status make_room();
+  bool has_spilled() const { return roots_.has_spilled() || pages_.has_spilled(); }
   size_t groups() const { return roots_.keys(); }
   size_t bytes() const { return roots_.bytes() + pages_.bytes(); }
 
@@ -97,4 +101,13 @@ class OrderedStore::Cursor {
   std::string_view row_;
   int64_t count_ = 0;
 };
+
+// A loop over the keys calls this in each round. *prefetched counts the keys that have been prefetched.
+template <class Store>
+void prefetch_from(size_t next, std::span<const StateStore::Key> keys, const Store& store, size_t* prefetched) {
+  constexpr size_t kKeysAtOnce = 32;
+  if (next < *prefetched) return;
+  *prefetched = std::min(keys.size(), next + kKeysAtOnce);
+  store.prefetch(keys.subspan(next, *prefetched - next));
+}
 }  // namespace rs::weighted

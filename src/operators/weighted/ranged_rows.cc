@@ -2,11 +2,11 @@
 
 #include "base/check.h"
 #include "operators/weighted/epoch_input.h"
+#include "operators/weighted/join_inputs.h"
 
 namespace rs::weighted {
 namespace {
 bool has_side(std::string_view row) { return row.starts_with(kLeftRow) || row.starts_with(kRightRow); }
-size_t side_of_row(std::string_view row) { return row[0] == kLeftRow ? kLeftSide : kRightSide; }
 }  // namespace
 
 RangedRows::RangedRows(const JoinRange& range)

@@ -7,6 +7,8 @@
 #include "engine/log/group_payloads.h"
 #include "operators/aggregate/faults.h"
 #include "operators/aggregate/stats/big_number.h"
+#include "operators/weighted/epoch_input.h"
+#include "operators/weighted/join_paths.h"
 
 namespace rs::weighted {
 namespace {
@@ -47,6 +49,10 @@ Status WeightedState::make_room() {
   return values_[1].make_room();
 }
 
+bool WeightedState::stores(std::string_view row) const {
+  return unstored_sides_ == 0 || !is_unstored(unstored_sides_, row.starts_with(kLeftRow) ? kLeftSide : kRightSide);
+}
+
 Status WeightedState::fold(std::string_view payload) {
   constexpr size_t kEntriesBetweenSpills = 256;
   ByteReader in(payload);
@@ -63,6 +69,7 @@ Status WeightedState::fold(std::string_view payload) {
       errors_ = std::move(errors);
       continue;
     }
+    if (tag == kRowsTag && !stores(bytes)) continue;
     if (tag == kRowsTag)
       rows_.add(key, form_ != nullptr ? form_->kept(bytes) : bytes, stats::unzigzag(number));
     else if (tag < kErasureTag)
@@ -77,7 +84,7 @@ Status WeightedState::fold(std::string_view payload) {
 StatusOr<bool> WeightedState::visit_step(const Groups& sink) const {
   GroupPayloads groups(sink);
   const auto put_row = [&](std::string_view group, std::string_view row, int64_t count) {
-    put_rows_entry(group, logged_row(row), count, groups.of(group));
+    if (stores(row)) put_rows_entry(group, logged_row(row), count, groups.of(group));
   };
   const auto put_value = [&](const StateStore::Entry& entry) {
     put_value_entry(static_cast<Values>(snapshot_part_), entry, groups.of(entry.key.bytes));

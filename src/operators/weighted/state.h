@@ -31,7 +31,9 @@ class RowForm {
 
 class WeightedState final : public aggregate::SteppedState {
  public:
-  explicit WeightedState(Scratch* scratch) : rows_(scratch), values_{StateStore(scratch), StateStore(scratch)} {}
+  // The rows of a join's unstored sides (TaskSpec) are left out of what it folds and of its snapshots.
+  explicit WeightedState(Scratch* scratch, uint32_t unstored_sides = 0)
+      : rows_(scratch), values_{StateStore(scratch), StateStore(scratch)}, unstored_sides_(unstored_sides) {}
 
   void keep_rows_in(RowForm* form) { form_ = form; }  // REQUIRES: the state is empty.
   std::string_view logged_row(std::string_view kept) const { return form_ != nullptr ? form_->logged(kept) : kept; }
@@ -48,6 +50,7 @@ class WeightedState final : public aggregate::SteppedState {
 
  private:
   StatusOr<bool> visit_step(const Groups& sink) const override;
+  bool stores(std::string_view row) const;
 
   // A snapshot moves their cursors.
   mutable OrderedStore rows_;
@@ -55,5 +58,6 @@ class WeightedState final : public aggregate::SteppedState {
   mutable size_t snapshot_part_ = 0;
   RowErrors errors_;
   RowForm* form_ = nullptr;
+  const uint32_t unstored_sides_;
 };
 }  // namespace rs::weighted

@@ -1,6 +1,7 @@
 #include "operators/weighted/stored_results.h"
 
 #include "operators/aggregate/stats/big_number.h"
+#include "operators/weighted/join_inputs.h"
 #include "operators/weighted/sender.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/state.h"
@@ -9,10 +10,6 @@
 
 namespace rs::weighted {
 namespace {
-
-void put_weighted_line(std::string_view line, int64_t weight, std::string* lines) {
-  lines->append(line).append("i:").append(std::to_string(weight)).push_back('\n');
-}
 
 // See temporal_filter.cc for the key. A row has been emitted if it is due at the end of its interval.
 void put_passing_row(const StateStore::Entry& entry, std::string* lines) {
@@ -54,17 +51,28 @@ StatusOr<bool> read_lines_step(const TaskSpec& task, AggregateState* state, std:
   });
 }
 
+void put_input_entry(std::string_view group, std::string_view row, int64_t weight, std::string* entries) {
+  std::string number;
+  put_varint(&number, stats::zigzag(weight));
+  put_string(entries, group);
+  put_varint(entries, number.size() + row.size());
+  entries->append(number).append(row);
+}
+
 StatusOr<bool> read_input_step(AggregateState* state, int sign, std::string* entries) {
-  std::string weight;
   auto& stored = dynamic_cast<WeightedState&>(*state);
   return stored.rows().scan_step([&](std::string_view group, std::string_view kept, int64_t count) {
-    const std::string_view row = stored.logged_row(kept);
-    weight.clear();
-    put_varint(&weight, stats::zigzag(sign * count));
-    put_string(entries, group);
-    put_varint(entries, weight.size() + row.size());
-    entries->append(weight).append(row);
+    put_input_entry(group, stored.logged_row(kept), sign * count, entries);
   });
+}
+
+// A join stores no row that can match nothing, and those have the empty key.
+Status store_join_input(std::string_view entries, AggregateState* state) {
+  std::string payload;
+  while (!entries.empty())
+    if (const Change entry = take_entry(&entries); !entry.group.bytes.empty())
+      put_rows_entry(entry.group.bytes, entry.row, entry.weight, &payload);
+  return state->fold(payload);
 }
 
 }  // namespace rs::weighted

@@ -25,4 +25,9 @@ StatusOr<bool> read_lines_step(const TaskSpec& task, AggregateState* state, std:
 // or has a WeightsToUpserts.
 StatusOr<bool> read_input_step(AggregateState* state, int sign, std::string* entries);
 
+// Appends an entry as the sender of an operator makes it.
+void put_input_entry(std::string_view group, std::string_view row, int64_t weight, std::string* entries);
+// Adds such entries to the state of a join, without pairing them.
+Status store_join_input(std::string_view entries, AggregateState* state);
+
 }  // namespace rs::weighted

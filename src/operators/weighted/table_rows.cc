@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "engine/task/first_readers.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/upsert_values.h"
 #include "rows/program/pushdown.h"
@@ -36,9 +35,25 @@ OperatorSpecPtr with_table_layout(const OperatorSpec& table, std::vector<std::st
   return weighted_verb(std::move(spec));
 }
 
-std::optional<std::vector<std::string>> members_read(const TaskSpec& task) {
+void put_weighted_line(std::string_view line, int64_t weight, std::string* lines) {
+  lines->append(line).append("i:").append(std::to_string(weight)).push_back('\n');
+}
+
+std::unique_ptr<rows::BinaryBlock> block_for(const rows::RowLayout& layout, std::span<const RowInput> readers) {
+  const auto names = layout.size() > 0 ? members_read(readers) : std::nullopt;
+  if (!names) return nullptr;
+  std::vector<size_t> places;
+  for (const std::string& name : *names) {
+    const std::optional<size_t> place = layout.place_of(name);
+    if (!place) return nullptr;
+    places.push_back(*place);
+  }
+  return std::make_unique<rows::BinaryBlock>(layout, places);
+}
+
+std::optional<std::vector<std::string>> members_read(std::span<const RowInput> inputs) {
   std::vector<std::vector<JsonPath>> readers;
-  for (const RowInput& reader : first_readers(task)) {
+  for (const RowInput& reader : inputs) {
     auto paths = reader.program != nullptr ? rows::weighted_paths(*reader.program, reader.results) : std::nullopt;
     if (!paths) return std::nullopt;
     readers.push_back(*std::move(paths));

@@ -1,13 +1,15 @@
-// The rows of a changing table in binary (docs/internals/design/served-views.md#binary-rows). Such a row and a tab
-// take the place of a line. A row that has no binary form stays a line.
+// A changing table keeps each row in the place of a typed line: as a binary row followed by a tab, or as the line
+// itself if the row has no binary form (docs/internals/design/served-views.md#binary-rows).
 #pragma once
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "engine/operator_spec.h"
-#include "rows/formats/binary_row.h"
+#include "rows/formats/binary_block.h"
 
 namespace rs::weighted {
 // These two return any other line as it is. The result may refer to *buffer.
@@ -18,7 +20,13 @@ std::string_view json_line(const rows::RowLayout& layout, std::string_view line,
 const std::vector<std::string>* table_layout_of(const OperatorSpecPtr& verb);
 OperatorSpecPtr with_table_layout(const OperatorSpec& table, std::vector<std::string> layout);
 
-// Returns the members that are read from the lines of a table's task, beginning with those of its widest reader.
+// `line` ends with the tab before its weight.
+void put_weighted_line(std::string_view line, int64_t weight, std::string* lines);
+
+// Returns null unless all the readers can take their columns from binary rows with this layout.
+std::unique_ptr<rows::BinaryBlock> block_for(const rows::RowLayout& layout, std::span<const RowInput> readers);
+
+// Returns the members that are read from the lines of a table, beginning with those of its widest reader.
 // Returns nothing if a reader needs the lines themselves, or a part of a member.
-std::optional<std::vector<std::string>> members_read(const TaskSpec& task);
+std::optional<std::vector<std::string>> members_read(std::span<const RowInput> inputs);
 }  // namespace rs::weighted

@@ -7,9 +7,11 @@
 
 #include "base/check.h"
 #include "base/variants.h"
+#include "engine/task/first_readers.h"
 #include "operators/ends/debezium/debezium.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/sender.h"
+#include "operators/weighted/table_index.h"
 #include "operators/weighted/table_rows.h"
 #include "operators/weighted/typed_key.h"
 #include "operators/weighted/upsert_values.h"
@@ -45,19 +47,6 @@ class UpsertSender final : public WeightedSender {
   std::string line_;
 };
 
-// Returns null unless all readers of the task can take their columns from binary rows.
-std::unique_ptr<rows::BinaryBlock> block_for(const rows::RowLayout& layout, const TaskSpec* task) {
-  const auto names = layout.size() > 0 && task != nullptr ? members_read(*task) : std::nullopt;
-  if (!names) return nullptr;
-  std::vector<size_t> places;
-  for (const std::string& name : *names) {
-    const std::optional<size_t> place = layout.place_of(name);
-    if (!place) return nullptr;
-    places.push_back(*place);
-  }
-  return std::make_unique<rows::BinaryBlock>(layout, places);
-}
-
 class UpsertsOperator final : public WeightedOperator {
  public:
   UpsertsOperator(const UpsertsToWeights& spec, const StatefulContext& context)
@@ -68,12 +57,17 @@ class UpsertsOperator final : public WeightedOperator {
         held_(state_.values(Values::kHeld)),
         cleared_(scratch_),
         layout_(spec.layout),
-        block_(block_for(layout_, context.task)) {}
+        block_(context.task != nullptr ? block_for(layout_, first_readers(*context.task)) : nullptr),
+        shared_(&current_, layout_, scratch_) {}
+
+  SharedTable& shared() { return shared_; }
 
  private:
   using Entry = StateStore::Entry;
 
   Steps apply_epoch() override {
+    if (!std::exchange(has_indexed_rows_, true) && shared_.has_indexes() && !broken(Variant::kIndexNotRebuilt))
+      co_await scan(&current_, &UpsertsOperator::index_row);
     const uint8_t controls = input_.controls();
     holds_ = (controls & (kHold | kClear | kClearPart)) != 0 && !broken(Variant::kHeldChangesApplied);
     if ((controls & (kDiscard | kClear)) != 0) co_await end_holding(false);
@@ -84,6 +78,8 @@ class UpsertsOperator final : public WeightedOperator {
     if ((controls & kRelease) != 0) co_await end_holding(true);
     if (spec_.window_end || spec_.expiry_micros > 0) co_await follow_time();
     if (spec_.emits_at_end && closed_.final) co_await scan(&current_, &UpsertsOperator::emit_final);
+    shared_.flush();
+    fail(shared_.make_room());
   }
 
   Steps update(Group key) override {
@@ -190,8 +186,18 @@ class UpsertsOperator final : public WeightedOperator {
     if (old.value == next.value && (old.due == next.due || next.value.empty())) return;
     if (old.value != next.value && !spec_.emits_at_end)
       emit_change(copies_in(old.value), copies_in(next.value), deletion_time);
+    if (shared_.has_indexes() && old.value != next.value) change_indexes(next.key, old.value, next.value);
     next.value.empty() ? erase_value(Values::kCurrent, next.key) : put_value(Values::kCurrent, next);
   }
+
+  void change_indexes(const Group& key, std::string_view old_value, std::string_view value) {
+    const RowCopies old = copies_in(old_value), next = copies_in(value);
+    if (old.count > 0) shared_.note_row(key.bytes, old.line, -1);
+    if (next.count > 0) shared_.note_row(key.bytes, next.line, 1);
+  }
+  void index_row(const Entry& entry) { change_indexes(entry.key, "", entry.value); }
+
+  Status make_own_room() override { return shared_.make_room(); }
 
   Steps scan(StateStore* store, void (UpsertsOperator::*visit)(const Entry&)) {
     const std::function<void(const Entry&)> each = [this, visit](const Entry& entry) { (this->*visit)(entry); };
@@ -263,6 +269,8 @@ class UpsertsOperator final : public WeightedOperator {
   int64_t held_versions_ = 0;
   const rows::RowLayout layout_;
   const std::unique_ptr<rows::BinaryBlock> block_;
+  SharedTable shared_;
+  bool has_indexed_rows_ = false;  // Those that it had before the first epoch of this incarnation.
   std::string line_, timed_line_, converted_;
 };
 }  // namespace
@@ -272,6 +280,8 @@ std::unique_ptr<Combiner> make_sender(const UpsertsToWeights& spec) {
              ? make_message_sender(spec.input, true, spec.emits_deletion_times, spec.key_types, spec.layout)
              : std::make_unique<UpsertSender>(spec);
 }
+
+SharedTable& shared_table_of(StatefulOperator* table) { return dynamic_cast<UpsertsOperator&>(*table).shared(); }
 
 std::unique_ptr<StatefulOperator> make_operator(const UpsertsToWeights& spec, const StatefulContext& context) {
   return std::make_unique<UpsertsOperator>(spec, context);

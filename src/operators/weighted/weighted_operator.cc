@@ -21,7 +21,7 @@ constexpr size_t kMostLoggedBytes = size_t{4} << 20;
 
 WeightedOperator::WeightedOperator(EpochInput::Order order, const StatefulContext& context)
     : input_(order, context.scratch),
-      state_(context.scratch),
+      state_(context.scratch, context.unstored_sides),
       scratch_(context.scratch),
       chain_(context.chain),
       out_(context.chain),
@@ -87,6 +87,7 @@ Status WeightedOperator::take_errors(bool is_last_part) {
 bool WeightedOperator::ends_step() {
   fail(state_.make_room());
   fail(differences_.make_room());
+  fail(make_own_room());
   return !status_.ok() || work_ >= kWorkOfStep || out_.is_step_full() || logged_bytes_ >= most_logged_bytes_;
 }
 

@@ -17,6 +17,22 @@
 namespace rs::weighted {
 class WeightedOperator : public StatefulOperator {
  public:
+  // Awaiting it lets the state spill, and suspends the epoch if its step is over or an error has occurred.
+  struct Pause {
+    bool await_ready() const { return ++owner->work_ % kWorkBetweenChecks != 0 || !owner->ends_step(); }
+    void await_suspend(std::coroutine_handle<> paused) const { owner->paused_ = paused; }
+    void await_resume() const {}
+
+    // These are for code that works on behalf of the operator.
+    void fail(const Status& why) const { owner->fail(why); }
+    Pause after_batch() const {  // It counts as the work of many rows.
+      owner->work_ = (owner->work_ + kWorkOfBatch) | (kWorkBetweenChecks - 1);
+      return *this;
+    }
+
+    WeightedOperator* owner = nullptr;
+  };
+
   WeightedOperator(EpochInput::Order order, const StatefulContext& context);
 
   void chunk(size_t in, Chunk chunk) final;
@@ -31,14 +47,6 @@ class WeightedOperator : public StatefulOperator {
  protected:
   using Group = OrderedStore::Group;
   using Cursor = OrderedStore::Cursor;
-  // Awaiting it lets the state spill, and suspends the epoch if its step is over or an error has occurred.
-  struct Pause {
-    bool await_ready() const { return ++owner->work_ % kWorkBetweenChecks != 0 || !owner->ends_step(); }
-    void await_suspend(std::coroutine_handle<> paused) const { owner->paused_ = paused; }
-    void await_resume() const {}
-
-    WeightedOperator* owner = nullptr;
-  };
 
   virtual Steps apply_epoch() { return update_groups(); }
   Steps update_groups();
@@ -69,6 +77,7 @@ class WeightedOperator : public StatefulOperator {
   // An operator may collect rows, and emit them as a block whose lines are empty. It must do so in flush_rows().
   void emit_block(std::string_view lines, const TypedRows& rows, size_t bytes) { out_.emit_block(lines, rows, bytes); }
   virtual void flush_rows() {}
+  virtual Status make_own_room() { return Ok(); }  // In the stores that it has besides its state.
   // Collects lines whose weights may cancel, until emit_differences().
   void add_difference(std::string_view line, int64_t weight);
   Steps emit_differences();
@@ -79,7 +88,7 @@ class WeightedOperator : public StatefulOperator {
   Scratch* const scratch_;
 
  private:
-  static constexpr uint64_t kWorkBetweenChecks = 32, kWorkOfStep = 1 << 17;
+  static constexpr uint64_t kWorkBetweenChecks = 32, kWorkOfBatch = 1 << 10, kWorkOfStep = 1 << 17;
 
   bool ends_step();
   Status take_errors(bool is_last_part);

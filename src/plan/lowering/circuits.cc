@@ -11,6 +11,7 @@
 #include "engine/circuit/members.h"
 #include "engine/time/time_paths.h"
 #include "operators/ends/gate/gate.h"
+#include "operators/weighted/join_paths.h"
 #include "operators/weighted/specs.h"
 #include "plan/lowering/shared_processes.h"
 #include "plan/query.h"
@@ -55,6 +56,17 @@ void mark_members(uint64_t cut_seed, Graph* graph) {
       graph->tasks[id].circuit.reset();
   RS_CHECK(are_circuits_sound(*graph), "only sinks and other members follow a member");
 }
+
+void describe_member(const TaskSpec& task, PlannedStage* stage) {
+  stage->is_in_circuit = task.circuit.has_value();
+  const bool finds_left = weighted::is_unstored(task.unstored_sides, kLeftSide);
+  const bool finds_right = weighted::is_unstored(task.unstored_sides, kRightSide);
+  if (finds_left && finds_right)
+    stage->time = {"keeps no rows, and finds them through the indexes of tables"};
+  else if (finds_left || finds_right)
+    stage->time = {absl::StrCat("keeps all rows of its ", finds_left ? "right" : "left",
+                                " input, and finds the others through the indexes of tables")};
+}
 }  // namespace
 
 bool wants_circuit(const JobSpec& job, const LogicalPlan& logical, const PlanOptions& options) {
@@ -77,10 +89,11 @@ bool suits_circuit(const OperatorSpecPtr& fold) {
 void form_circuits(const PlanOptions& options, JobPlan* plan) {
   for (Graph& graph : plan->segments) {
     mark_members(options.cut_seed != 0 ? options.cut_seed : forced_cut_seed, &graph);
+    weighted::choose_unstored_sides(&graph);
     const std::vector<TaskId> starts = group_starts(graph);
     const size_t end = &graph == &plan->segments.back() ? plan->stages.size() : (&graph + 1)->stages_before;
     for (PlannedStage& stage : std::span(plan->stages).first(end).subspan(graph.stages_before))
-      stage.is_in_circuit = stage.durable && graph.tasks[starts.at(stage.group).value].circuit.has_value();
+      if (stage.durable) describe_member(graph.tasks[starts.at(stage.group).value], &stage);
   }
   if (options.cluster && has_circuit(plan->segments[0]))
     plan->processes = shared_processes(plan->segments[0], options.cluster->nodes);

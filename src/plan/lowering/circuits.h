@@ -12,8 +12,8 @@ bool wants_circuit(const JobSpec& job, const LogicalPlan& logical, const PlanOpt
 // True for a stateful operator on changing rows that needs no watermark.
 bool suits_circuit(const OperatorSpecPtr& fold);
 
-// Sets TaskSpec::circuit in a finished plan, and on a cluster its processes. With PlanOptions::cut_seed, the circuit is
-// cut at random, which no result may show.
+// Sets TaskSpec::circuit and unstored_sides in a finished plan, and on a cluster its processes. With
+// PlanOptions::cut_seed, the circuit is cut at random, which no result may show.
 void form_circuits(const PlanOptions& options, JobPlan* plan);
 
 // For tests: it replaces a PlanOptions::cut_seed of zero. It is set before the first thread starts.

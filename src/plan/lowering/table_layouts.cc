@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "engine/task/first_readers.h"
 #include "operators/weighted/table_rows.h"
 
 namespace rs {
@@ -34,7 +35,7 @@ std::map<std::optional<uint32_t>, std::vector<std::string>> layouts_by_input(con
 void choose_table_layouts(Graph* graph) {
   constexpr uint64_t kTableEpochBytes = 4U << 20;
   if (layouts_by_input(*graph).empty()) return;
-  set_table_layouts(graph, [](uint32_t, const TaskSpec& task) { return weighted::members_read(task); });
+  set_table_layouts(graph, [](uint32_t, const TaskSpec& task) { return weighted::members_read(first_readers(task)); });
   graph->policy.epoch_bytes = std::min(graph->policy.epoch_bytes, kTableEpochBytes);
 }
 

@@ -111,6 +111,7 @@ void copy_fields(Copier& copier, TaskSpec& task, stored::Task& message) {
   uint32_t circuit = task.circuit.value_or(TaskId(0)).value;
   RS_COPY_VALUE(circuit, circuit);
   task.circuit = circuit == 0 ? std::nullopt : std::optional(TaskId(circuit));
+  RS_COPY_VALUE(task.unstored_sides, unstored_sides);
 }
 
 template <class Copier>

@@ -41,9 +41,11 @@ void BinaryBlock::add(std::string_view binary_row, int64_t weight) {
   bytes_ += binary_row.size();
   for (Member& member : members_) member.tags[row] = kNullValueCell;
   BinaryCell cell;
-  for (BinaryCellReader reader(rows_.emplace_back(arena_.copy(binary_row))); reader.next(&cell);) {
+  size_t unread = members_.size();  // No place occurs twice in a row.
+  for (BinaryCellReader reader(rows_.emplace_back(arena_.copy(binary_row))); unread > 0 && reader.next(&cell);) {
     Member* const member = cell.place < by_place_.size() ? by_place_[cell.place] : nullptr;
     if (member == nullptr) continue;
+    --unread;
     member->tags[row] = cell.tag == kFalseCell ? uint8_t{kTrueCell} : cell.tag;
     if (cell.tag == kStringCell) {
       set_exact(0, 0, cell.text, &member->values[row]);

@@ -36,6 +36,7 @@ struct ChangeLogOptions {
   // A transaction spans several pieces and both tables, and all rows of a key have the same `t` when it ends.
   bool has_batches = false;
   bool deletes_missing_row = false;  // In the first table, which must be spelled with weights.
+  bool chains_joins = false;         // The query begins with one of chained_joins().
 };
 
 // Whole lines of one input, which the source offers as one split.

@@ -163,6 +163,11 @@ ChangeLogOptions draw_changing_input(const Workload& workload, io::SimRandom* ra
   std::vector<ChangeSpelling> choices = {kWeights, kWeights, kDebezium, kMessages};
   if (!input.has_batches) choices.insert(choices.end(), {kAppends, kAppends, kUpserts});
   if (input.has_batches && random->below(3) == 0) choices = {kMessages};
+  input.chains_joins = workload.knob("chained_joins").low > 0;
+  if (input.chains_joins) {
+    input.deletes_missing_row = false;
+    std::erase(choices, kAppends);
+  }
   input.spellings = {input.deletes_missing_row ? kWeights : random->pick(choices), random->pick(choices)};
   return input;
 }

@@ -31,6 +31,7 @@ bool may_come_next(const QueryStep& step, const ChangingQuery& query, const Chan
 
 // The steps that only some inputs allow are preferred, because they would otherwise be rare.
 const QueryStep* draw_step(const ChangingQuery& query, const ChangeLogOptions& input, io::SimRandom* random) {
+  if (input.chains_joins && query.steps.empty()) return &chained_joins()[random->below(chained_joins().size())];
   std::vector<const QueryStep*> candidates;
   for (const QueryStep& step : query_steps()) {
     const bool is_rare = step.has(QueryStep::kNeedsVersions) || step.has(QueryStep::kClosesWindows);
@@ -48,12 +49,15 @@ std::string ChangingQuery::text(const std::vector<std::string>& sources, io::Sim
   std::string text = sources[0] + " | select k, v, t";
   for (size_t step = 0; step < steps.size(); ++step) {
     const std::string verbs = absl::StrReplaceAll(
-        std::string(steps[step]->verbs), {{"TASKS", absl::StrCat(random->between(1, 3), "x")},
-                                          {"OTHER", sources.back()},
-                                          {"NAME", absl::StrCat("r", step)},
-                                          {"ORDER", "order by t, v"},
-                                          {"RIGHT", "set at2 = epoch_ms(t) | select k, v as v2, t as t2, at2"},
-                                          {"PAIRS", "set t = t + coalesce(t2, 0) | select v as k, v2 as v, t"}});
+        std::string(steps[step]->verbs),
+        {{"TASKS", absl::StrCat(random->between(1, 3), "x")},
+         {"OTHER", sources.back()},
+         {"NAME", absl::StrCat("r", step)},
+         {"THIRD", absl::StrCat("tee (where t % 3 != 0 | select k as k3, v as v3 > result:r", step, ")")},
+         {"TRIPLES", "set t = t + coalesce(t2, 0) | select v3 as k, v2 as v, t"},
+         {"ORDER", "order by t, v"},
+         {"RIGHT", "set at2 = epoch_ms(t) | select k, v as v2, t as t2, at2"},
+         {"PAIRS", "set t = t + coalesce(t2, 0) | select v as k, v2 as v, t"}});
     absl::StrAppend(&text, " | ", verbs, " | select k, v, t");
     for (size_t sink = 0; sink + 1 < sinks.size(); ++sink)
       if (sinks[sink].steps == step + 1)

@@ -218,6 +218,22 @@ ModelRows joined_with_itself(Input rows, Input) {
   return joined_on_key<false, kUnboundedRange>(rows, each_key<extremes>(rows, rows));
 }
 
+enum class ThirdKey { kFirstKey, kLeftValue, kRightValue };
+
+// Joins the rows with the other table, and the result with some of the rows again.
+template <bool outer, ThirdKey by>
+ModelRows joined_twice(Input rows, Input other) {
+  ModelRows result;
+  for (const ModelRow& row : rows) {
+    for (const ModelRow& pair : joined_on_key<outer, kUnboundedRange>({row}, other)) {
+      const ModelCell key = by == ThirdKey::kFirstKey ? row.k : by == ThirdKey::kLeftValue ? row.v : pair.v;
+      for (const ModelRow& third : rows)
+        if (key && third.k == key && third.t % 3 != 0) result.push_back({third.v, pair.v, pair.t});
+    }
+  }
+  return result;
+}
+
 ModelRows both_inputs(Input rows, Input other) {
   ModelRows result = rows;
   result.insert(result.end(), other.begin(), other.end());
@@ -297,6 +313,24 @@ constexpr QueryStep kQuerySteps[] = {
 }  // namespace
 
 std::span<const QueryStep> query_steps() { return kQuerySteps; }
+
+std::span<const QueryStep> chained_joins() {
+  using enum ThirdKey;
+  static constexpr QueryStep kSteps[] = {
+      {"THIRD | TASKS join (OTHER | RIGHT) on k | TASKS join result:NAME on k=k3 | TRIPLES",
+       joined_twice<false, kFirstKey>, kCostly},
+      {"THIRD | TASKS join (OTHER | RIGHT) on k | TASKS join result:NAME on v=k3 | TRIPLES",
+       joined_twice<false, kLeftValue>, kCostly},
+      {"THIRD | TASKS join (OTHER | RIGHT) on k | TASKS join result:NAME on v2=k3 | TRIPLES",
+       joined_twice<false, kRightValue>, kCostly},
+      {"THIRD | TASKS join left (OTHER | RIGHT) on k | TASKS join result:NAME on k=k3 | TRIPLES",
+       joined_twice<true, kFirstKey>, kGivesWeights | kCostly},
+      {"THIRD | TASKS join left (OTHER | RIGHT) on k | TASKS join result:NAME on v=k3 | TRIPLES",
+       joined_twice<true, kLeftValue>, kGivesWeights | kCostly},
+      {"THIRD | TASKS join left (OTHER | RIGHT) on k | TASKS join result:NAME on v2=k3 | TRIPLES",
+       joined_twice<true, kRightValue>, kGivesWeights | kCostly}};
+  return kSteps;
+}
 
 const QueryStep& failing_step() {
   static constexpr QueryStep kStep = {"where 6 // ((coalesce(v, 0) + t) % 7) < 100", rows_that<has_divisor>,

@@ -29,6 +29,7 @@ struct QueryStep {
 };
 
 std::span<const QueryStep> query_steps();
-const QueryStep& failing_step();  // It is not among those. Its model drops the rows that it fails for.
+std::span<const QueryStep> chained_joins();  // They join three inputs, and are not among query_steps().
+const QueryStep& failing_step();             // Nor is this. Its model drops the rows that it fails for.
 constexpr std::string_view kLookupPath = "/in/names.csv", kLookupText = "k,w\n0,10\n1,11\n";  // One step reads it.
 }  // namespace rs::sim

@@ -1,0 +1,268 @@
+// A key is traced back through the programs and joins before it, as long as they only copy its values.
+#include "operators/weighted/join_paths.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "format/data_type.h"
+#include "operators/planning/symbolic_run.h"
+#include "operators/weighted/specs.h"
+#include "operators/weighted/stored_results.h"
+#include "operators/weighted/table_rows.h"
+#include "rows/program/pushdown.h"
+
+namespace rs::weighted {
+namespace {
+// A value in a program. If there are cells, the slot holds a typed line, and the last number is the position in it.
+// That cell may be a typed line again.
+struct TracedValue {
+  rows::Slot slot = rows::kLineSlot;
+  std::vector<uint32_t> cells = {};
+  bool operator==(const TracedValue&) const = default;
+};
+using TracedValues = std::vector<TracedValue>;
+
+bool trace_one_step(const rows::Step& step, TracedValue* value) {
+  if (const auto* const compute = std::get_if<rows::Compute>(&step)) {
+    const rows::Node& root = compute->value.nodes.back();
+    if (root.kind != rows::Node::Kind::kColumn) return false;
+    value->slot = root.slot;
+    return true;
+  }
+  if (const auto* const parse = std::get_if<rows::Parse>(&step)) {
+    const auto column = std::ranges::find(parse->columns, value->slot, &rows::ParsedColumn::slot);
+    if (parse->format.kind != rows::InputFormat::Kind::kTyped || column->mark != DecimalMark::kPlain) return false;
+    value->cells.push_back(column->position);
+    value->slot = parse->from;
+    return true;
+  }
+  const auto* const write = std::get_if<rows::Write>(&step);
+  if (write == nullptr || write->kind != rows::Write::Kind::kTyped || value->cells.empty() ||
+      value->cells.back() >= write->columns.size())
+    return false;
+  value->slot = write->columns[value->cells.back()].slot;
+  value->cells.pop_back();
+  return true;
+}
+
+// Returns the earliest place in the program that has the same value. With `needs_slot`, it stops at the first place
+// that is no cell.
+TracedValue traced_back(const rows::Program& program, TracedValue value, bool needs_slot = false) {
+  for (auto step = program.steps.rbegin(); step != program.steps.rend(); ++step) {
+    if (needs_slot && value.cells.empty()) break;
+    if (std::ranges::count(rows::slots_written(*step), value.slot) > 0 && !trace_one_step(*step, &value)) break;
+  }
+  return value;
+}
+
+// A wrong answer costs only memory or time, because the index compares the two keys of each row.
+bool has_columns_of(const IndexKey& key, const std::string& key_types) {
+  const std::vector<DataType> columns = parse_schema(key_types).value_or(DataType()).children;
+  const auto reads_column = [&key](rows::Slot slot, const DataType& column) {
+    rows::Program program = key.program;
+    rows::prune(&program, {&slot, 1});
+    const std::optional<std::vector<JsonPath>> paths = rows::weighted_paths(program, {&slot, 1});
+    return paths && paths->size() == 1 && absl::EqualsIgnoreCase(paths->front().back().name, column.name) &&
+           (column.is_integer() || column.kind == DataType::Kind::kText);
+  };
+  return std::ranges::equal(key.slots, columns, reads_column);
+}
+
+// Each step that remains is one of the program's, so the key never fails for a row that the program passes on.
+std::optional<IndexKey> index_key_of(const rows::Program& program, const TracedValues& values, const TaskSpec& table) {
+  IndexKey key{program, {}};
+  for (const TracedValue& value : values) {
+    const TracedValue place = traced_back(program, value, true);
+    if (!place.cells.empty()) return std::nullopt;
+    key.slots.push_back(place.slot);
+  }
+  const auto is_needless = [](const rows::Step& step) {
+    const auto* const parse = std::get_if<rows::Parse>(&step);
+    return std::holds_alternative<rows::Filter>(step) || std::holds_alternative<rows::Unnest>(step) ||
+           std::holds_alternative<rows::EventTime>(step) || (parse != nullptr && parse->columns.empty());
+  };
+  do rows::prune(&key.program, key.slots);
+  while (std::erase_if(key.program.steps, is_needless) > 0);
+  const bool reads_row = !key.program.steps.empty() && std::holds_alternative<rows::Parse>(key.program.steps[0]);
+  if (!reads_row || !rows::check_program(key.program, key.slots).ok()) return std::nullopt;
+  const SymbolicRun run(key.program, {});
+  for (const rows::Slot slot : key.slots) key.id = mixed_hashes(key.id, run.value(slot));
+  key.is_primary = has_columns_of(key, options_of<UpsertsToWeights>(*table.fold)->key_types);
+  return key;
+}
+
+// The other joins keep their rows in another order, or forget some.
+const JoinSpec* equality_join_of(const TaskSpec& task) {
+  const auto* const verb = dynamic_cast<const JoinVerb*>(task.fold.get());
+  if (verb == nullptr) return nullptr;
+  const JoinSpec& spec = verb->spec;
+  const bool is_plain = !spec.is_timed() && spec.as_of == AsOf::kNo && !spec.range && !spec.has_flag;
+  return spec.has_weights && is_plain && spec.expiry_micros == 0 ? &spec : nullptr;
+}
+
+class PathPlanner {
+ public:
+  PathPlanner(const Graph& graph, TaskId circuit) : graph_(graph), circuit_(circuit) {}
+
+  std::unique_ptr<const JoinPath> by_key(const TaskSpec& join, size_t side) const {
+    const std::optional<Input> input = input_of(join, side);
+    return input ? by_values(*input, keys_of(*input)) : nullptr;
+  }
+
+  // True if a filter has selected among the rows, or among those of which an earlier join has made them.
+  bool is_filtered(const TaskSpec& join, size_t side) const {
+    const std::optional<Input> input = input_of(join, side);
+    if (!input) return false;
+    const TaskSpec& sender = graph_.tasks[input->sender.value];
+    const auto has_filter = [](const OperatorSpecPtr& verb) {
+      const auto is_filter = [](const rows::Step& step) { return std::holds_alternative<rows::Filter>(step); };
+      const rows::Program* const program = verb->row_input().program;
+      return program == nullptr || std::ranges::any_of(program->steps, is_filter);
+    };
+    if (has_filter(input->output->combine)) return true;
+    if (std::ranges::any_of(operators_of(sender, 0, input->output->fork), has_filter)) return true;
+    const JoinSpec* const earlier = equality_join_of(sender);
+    return earlier != nullptr &&
+           (is_filtered(sender, kLeftSide) || (!earlier->marks_matches() && is_filtered(sender, kRightSide)));
+  }
+
+  // True if each step of the path goes by a primary key. The path may be null.
+  bool finds_one_row(const JoinPath* path) const {
+    if (path == nullptr || path->index) return path != nullptr && path->index->is_primary;
+    const TaskSpec& join = graph_.tasks[path->sender.value];
+    return finds_one_row(by_key(join, 1 - path->side).get()) &&
+           finds_one_row(path->to_side ? path->to_side.get() : by_key(join, path->side).get());
+  }
+
+ private:
+  struct Input {
+    TaskId sender;
+    const OutputSpec* output = nullptr;
+    const JoinInputSpec* spec = nullptr;
+  };
+
+  const TaskSpec& sender_of(ChannelId channel) const { return graph_.tasks[graph_.channels[channel.value].from.value]; }
+
+  // Returns nothing if several tasks send to that side.
+  std::optional<Input> input_of(const TaskSpec& join, size_t side) const {
+    const std::span<const ChannelId> all(join.in);
+    const auto channels = side == kLeftSide ? all.first(join.right_from) : all.subspan(join.right_from);
+    if (channels.size() != 1) return std::nullopt;
+    for (const OutputSpec& output : sender_of(channels[0]).outputs) {
+      if (std::ranges::count(output.channels, channels[0]) == 0 || output.combine == nullptr) continue;
+      if (const auto* const sender = options_of<WeightedJoinInput>(*output.combine))
+        return Input{graph_.channels[channels[0].value].from, &output, &sender->input};
+    }
+    return std::nullopt;
+  }
+
+  static TracedValues keys_of(const Input& input) {
+    TracedValues keys;
+    for (const rows::Slot slot : input.spec->keys) keys.push_back({slot});
+    return keys;
+  }
+
+  bool is_table(const TaskSpec& task) const {
+    const auto is_from_source = [this](ChannelId channel) { return sender_of(channel).kind == TaskKind::kSource; };
+    return table_layout_of(task.fold) != nullptr && facts_of(task.fold).expiry_micros == 0 &&
+           std::ranges::all_of(task.in, is_from_source);
+  }
+
+  // A fill needs the rows that a join has not stored, and it can compute those of a left join only from its inputs.
+  bool can_be_filled_from(const TaskSpec& task) const {
+    const auto can_send = [this](ChannelId channel) { return can_be_filled_from(sender_of(channel)); };
+    return stored_result_of(task) != StoredResult::kNone ||
+           (equality_join_of(task) != nullptr && std::ranges::all_of(task.in, can_send));
+  }
+
+  // The values are in the program of the input's combiner.
+  std::unique_ptr<const JoinPath> by_values(const Input& input, TracedValues values) const {
+    const TaskSpec& sender = graph_.tasks[input.sender.value];
+    if (sender.circuit != circuit_ || values.empty() || !can_be_filled_from(sender)) return nullptr;
+    JoinPath path{input.sender, operators_of(sender, 0, input.output->fork), input.output->combine};
+    const auto writes_lines = [](const OperatorSpecPtr& verb) { return facts_of(verb).line != rows::kLineSlot; };
+    const auto first_writer = std::ranges::find_if(path.operators, writes_lines);
+    const rows::Program* program = &input.spec->program;
+    for (auto verb = path.operators.end(); verb != first_writer;) {
+      const std::optional<rows::Slot> line = facts_of(*--verb).line;
+      if (!line || !trace_to_line(*program, &values)) return nullptr;
+      for (TracedValue& value : values) value.slot = *line;
+      program = (*verb)->row_input().program;
+    }
+    if (is_table(sender)) path.index = index_key_of(*program, values, sender);
+    const bool is_found = path.index || (equality_join_of(sender) != nullptr && trace_to_line(*program, &values) &&
+                                         pass_join(sender, values, &path));
+    return is_found ? std::make_unique<const JoinPath>(std::move(path)) : nullptr;
+  }
+
+  static bool trace_to_line(const rows::Program& program, TracedValues* values) {
+    for (TracedValue& value : *values) {
+      value = traced_back(program, std::move(value));
+      if (value.slot != rows::kLineSlot || value.cells.empty()) return false;
+    }
+    return true;
+  }
+
+  // Returns where one side has a cell of the join's lines. In an inner join, a key stands for that of the other side.
+  static std::optional<TracedValue> value_on_side(const std::array<Input, 2>& inputs, size_t side, bool is_inner,
+                                                  TracedValue value) {
+    const size_t left_cells = std::max<size_t>(inputs[kLeftSide].spec->carried.size(), 1);
+    const size_t own_side = value.cells.back() < left_cells ? kLeftSide : kRightSide;
+    const size_t cell = value.cells.back() - (own_side == kLeftSide ? 0 : left_cells);
+    const JoinInputSpec& own = *inputs.at(own_side).spec;
+    if (cell >= own.carried.size()) return std::nullopt;
+    value.cells.pop_back();
+    value.slot = own.carried[cell];
+    const TracedValue origin = traced_back(own.program, value);
+    for (size_t key = 0; key < own.keys.size() && (is_inner || own_side == side); ++key)
+      if (traced_back(own.program, {own.keys[key]}) == origin) return TracedValue{inputs.at(side).spec->keys.at(key)};
+    return own_side == side ? std::optional(value) : std::nullopt;
+  }
+
+  // The values are cells of the join's lines.
+  bool pass_join(const TaskSpec& join, const TracedValues& values, JoinPath* path) const {
+    const std::optional<Input> left = input_of(join, kLeftSide), right = input_of(join, kRightSide);
+    if (!left || !right) return false;
+    const std::array inputs = {*left, *right};
+    const bool is_inner = equality_join_of(join)->type == JoinType::kInner;
+    for (path->side = kLeftSide; path->side <= kRightSide; ++path->side) {
+      TracedValues on_side;
+      for (const TracedValue& value : values)
+        if (auto found = value_on_side(inputs, path->side, is_inner, value)) on_side.push_back(*std::move(found));
+      if (on_side.size() < values.size()) continue;
+      if (on_side == keys_of(inputs.at(path->side))) return true;
+      path->to_side = by_values(inputs.at(path->side), std::move(on_side));
+      if (path->to_side != nullptr) return true;
+    }
+    return false;
+  }
+
+  const Graph& graph_;
+  const TaskId circuit_;
+};
+}  // namespace
+
+// A left join must know at once whether a key has any right row, however many there are.
+std::unique_ptr<const JoinPath> path_to_input(const Graph& graph, TaskId join, size_t side) {
+  const TaskSpec& task = graph.tasks.at(join.value);
+  const JoinSpec* const spec = equality_join_of(task);
+  if (spec == nullptr || !task.circuit || (spec->marks_matches() && side == kRightSide)) return nullptr;
+  return PathPlanner(graph, *task.circuit).by_key(task, side);
+}
+
+// An index has all rows of its table. A filtered input is therefore stored, unless a change reads only one row of each
+// table for it. Otherwise a change could cost far more than its matches.
+void choose_unstored_sides(Graph* graph) {
+  for (uint32_t id = 0; id < graph->tasks.size(); ++id) {
+    TaskSpec& task = graph->tasks[id];
+    for (const size_t side : {kLeftSide, kRightSide}) {
+      const std::unique_ptr<const JoinPath> path = path_to_input(*graph, TaskId(id), side);
+      if (path == nullptr) continue;
+      const PathPlanner planner(*graph, task.circuit.value());
+      if (!planner.is_filtered(task, side) || planner.finds_one_row(path.get())) task.unstored_sides |= 1U << side;
+    }
+  }
+}
+}  // namespace rs::weighted

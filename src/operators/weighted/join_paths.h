@@ -1,0 +1,41 @@
+// Plans how a join in a circuit finds the rows of an input that it does not store (R11,
+// docs/internals/design/served-views.md#delta-joins). The result depends only on the graph.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "engine/graph.h"
+#include "operators/join/specs.h"
+#include "rows/program/program.h"
+
+namespace rs::weighted {
+// Computes the key of an index from a row of a table. It selects no rows, so joins with different filters share it.
+struct IndexKey {
+  rows::Program program;
+  std::vector<rows::Slot> slots;
+  uint64_t id = 0;          // It is the same for all that compute the same key.
+  bool is_primary = false;  // It has the columns of the table's primary key, in their order.
+};
+
+// The way from some values of an input's rows to the rows that have them.
+struct JoinPath {
+  TaskId sender;  // A table or a join.
+  // These turn the sender's lines into entries of the input.
+  std::vector<OperatorSpecPtr> operators = {};
+  OperatorSpecPtr combiner = nullptr;
+  std::optional<IndexKey> index = {};  // It is set if the sender is a table.
+  // Otherwise the rows of this side of the sender are found first, and then their matches. Without a path to that side,
+  // the values are the sender's own key.
+  size_t side = kLeftSide;
+  std::unique_ptr<const JoinPath> to_side = nullptr;
+};
+
+constexpr bool is_unstored(uint32_t unstored_sides, size_t side) { return (unstored_sides >> side & 1U) != 0; }
+
+// Returns the path from the key of a join to the rows of one input, or null if the join must store that input.
+std::unique_ptr<const JoinPath> path_to_input(const Graph& graph, TaskId join, size_t side);
+// Sets TaskSpec::unstored_sides in all tasks, after their circuits have been formed.
+void choose_unstored_sides(Graph* graph);
+}  // namespace rs::weighted

@@ -1,0 +1,83 @@
+// The indexes of a changing table, which all joins of its circuit share. They are not logged, because the table fills
+// them again in the first epoch of each incarnation (R11).
+#pragma once
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "operators/weighted/join_paths.h"
+#include "operators/weighted/ordered_store.h"
+#include "operators/weighted/table_batch.h"
+#include "rows/program/runner.h"
+
+namespace rs::weighted {
+// Leads from the key of a join to the primary keys of rows. If the two keys have the same columns, one usually implies
+// the other, and the index holds only the rows for which that is not so.
+class TableIndex final : private rows::RowReceiver {
+ public:
+  struct Change {
+    std::string_view primary_key;
+    int64_t sign = 0;  // It is 1 for a row that has entered the table, and -1 for one that has left it.
+  };
+
+  TableIndex(IndexKey key, Scratch* scratch);
+  const IndexKey& key() const { return key_; }
+
+  // The first takes each part of a batch, and the second then one change for each of its rows.
+  Status compute_keys(const Batch& lines, const TableBatch& batch);
+  void apply(std::span<const Change> changes);
+
+  // Returns true if the row with *primary_key has the key, provided that the table has such a row. The other rows with
+  // the key are in entries().
+  bool put_implied_key(std::string_view key, std::string* primary_key);
+  OrderedStore& entries() { return entries_; }  // The groups are keys, and the rows are primary keys.
+  Status make_room();
+
+ private:
+  Status take(const rows::RowBatch& batch) override;
+  Status refuse(std::string_view /*line*/, const Status& /*why*/) override { return Ok(); }
+
+  const IndexKey key_;
+  rows::Runner runner_;
+  OrderedStore entries_;
+  OrderedStore exceptions_;  // Its groups are the primary keys that are not implied by the keys of their rows.
+  const TableBatch* batch_ = nullptr;
+  // For each row of the batch: the offset and the size of its key in key_bytes_. A null or failing key is empty.
+  std::vector<std::pair<size_t, size_t>> key_places_;
+  std::vector<StateStore::Key> keys_;
+  std::string key_bytes_, implied_;
+};
+
+// What the joins of a circuit read of a table.
+class SharedTable {
+ public:
+  // The store and the layout must outlive this.
+  SharedTable(StateStore* rows, const rows::RowLayout& layout, Scratch* scratch)
+      : rows_(*rows), layout_(layout), scratch_(scratch) {}
+
+  StateStore& rows() { return rows_; }  // By primary key. The values are those of upsert_values.h.
+  const rows::RowLayout& layout() const { return layout_; }
+  TableIndex& index(const IndexKey& key);  // It is added if it is new. REQUIRES: note_row() has not been called.
+  bool has_indexes() const { return !indexes_.empty(); }
+
+  // The indexes have the change after the next flush(). Neither call spills, so views into the table stay valid.
+  void note_row(std::string_view primary_key, std::string_view line, int64_t sign);
+  void flush();
+  Status make_room();
+
+ private:
+  StateStore& rows_;
+  const rows::RowLayout& layout_;
+  Scratch* const scratch_;
+  std::map<uint64_t, TableIndex> indexes_;  // By IndexKey::id.
+  std::optional<TableBatch> batch_;
+  std::vector<TableIndex::Change> changes_;
+  rows::Arena primary_keys_;
+  Status status_;
+};
+}  // namespace rs::weighted
