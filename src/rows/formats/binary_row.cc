@@ -3,6 +3,7 @@
 #include "format/json/json_null.h"
 #include "format/json/text.h"
 #include "format/text/short_copy.h"
+#include "rows/value/convert.h"
 #include "rows/value/spelling.h"
 
 namespace rs::rows {
