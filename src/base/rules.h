@@ -221,6 +221,8 @@ struct Rules {
   bool joins_weighted_ranges = true;
   // In SQL, distinct counts and exact quantiles of live input are accumulators of one aggregate.
   bool accumulates_live_values = true;
+  // After a live aggregate, list() and string_agg() get its current rows, and not each of its updates.
+  bool lists_current_rows = true;
   // SQL answers count, min and max from the footers of Parquet files whose statistics are exact.
   bool reads_footer_totals = true;
 

@@ -195,7 +195,7 @@ class RowBinder {
     const Edge& input = plan_.input_of(node());
     const VerbType type = verb != nullptr ? verb->type : kSplit;
     const bool takes_first_rows = (type == kDistinct || type == kDedup || type == kLimit) && !has_pending_time();
-    const bool is_ordered = type == kAggregate && has_ordered_aggregate(call_of(stage)) && !has_pending_time();
+    const bool is_ordered = aggregates_updates(stage, job_.rules()) && !has_pending_time();
     const bool prefers_updates =
         (is_ordered || (takes_first_rows && !node().wants_weights)) && input.deleted_at.empty();
     if (type != kSplit && type != kExpiry && type != kSort && type != kPivot && !prefers_updates) return Ok();

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/rules.h"
 #include "connectors/changes.h"
+#include "operators/aggregate/stats/aggregate_table.h"
 #include "operators/aggregate/stats/plan.h"
 #include "operators/join/dedup_within.h"
 #include "operators/project/reshape/reshape.h"
@@ -170,6 +171,17 @@ Status check_zones_are_constant(const StageSpec& stage) {
                                   "name each zone: case when ... then timezone('Europe/Oslo', t) ... end");
 }
 
+bool aggregates_updates(const StageSpec& stage, const Rules& rules) {
+  if (stage.type() != VerbType::kAggregate || !has_ordered_aggregate(call_of(stage))) return false;
+  if (!rules.lists_current_rows) return true;
+  for (const rows::ListItem& item : items_of(call_of(stage)).value_or(std::vector<rows::ListItem>()))
+    for (const rows::Syntax* call : rows::aggregates_in(item.value))
+      if (const AggregateFunction* function = aggregate_named(call->text);
+          function != nullptr && function->method.for_weights == nullptr)
+        return true;
+  return false;
+}
+
 bool is_followed_by_need_for_weights(const JobSpec& job, const LogicalPlan& plan, const LogicalNode& node,
                                      bool follows_expiry) {
   const bool has_changing_source = has_changing_rows(job.source) || std::ranges::any_of(job.joined, has_changing_rows);
@@ -180,7 +192,7 @@ bool is_followed_by_need_for_weights(const JobSpec& job, const LogicalPlan& plan
       return later.sink.takes_changes() || (*can_vanish && !follows_expiry && upserts_by_default(later.sink));
     if (takes_replacing_rows(later.stage)) return false;
     const VerbType type = later.stage.type().value();
-    if (type == kAggregate) return !has_ordered_aggregate(call_of(later.stage));
+    if (type == kAggregate) return !aggregates_updates(later.stage, job.rules());
     if (type == kWindow || type == kTop || type == kJoin || type == kOver || is_temporal_filter(later.stage))
       return true;
     if ((type == kDedup && has_within_clause(later.stage.arguments)) || (type == kUnion && has_changing_source))

@@ -12,6 +12,10 @@ bool is_temporal_filter(const StageSpec& stage);  // It is a `where` that calls 
 // R3: refuses a stage on weighted rows whose time zone is not a constant, because the plan cannot hold its offsets.
 Status check_zones_are_constant(const StageSpec& stage);
 
+// True if the stage is an aggregate that needs the order of its rows, and so takes each update of a result as a new
+// row.
+bool aggregates_updates(const StageSpec& stage, const Rules& rules);
+
 // True if a later stage or sink would be wrong unless this stage deletes the results that it replaces.
 bool is_followed_by_need_for_weights(const JobSpec& job, const LogicalPlan& plan, const LogicalNode& node,
                                      bool follows_expiry);
