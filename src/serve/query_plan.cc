@@ -17,6 +17,7 @@
 #include "pgwire/backend_start.h"
 #include "rows/program/pushdown.h"
 #include "rows/value/convert.h"
+#include "serve/binary_lines.h"
 #include "serve/inline_runner.h"
 #include "serve/seek.h"
 
@@ -52,16 +53,21 @@ void add_used_columns(const RowInput& reader, const rows::RowLayout& layout, std
     if (const std::optional<size_t> place = layout.place_of(path[0].name)) (*used)[*place] = true;
 }
 
-UsedColumns used_columns(const JobSpec& job, const Graph& graph, std::span<const sql::TableRead> reads,
-                         const Catalog& catalog) {
+// Puts the decoder of binary rows before each input from a view, and returns the columns that those inputs use.
+UsedColumns prepare_inputs(const JobSpec& job, std::span<const sql::TableRead> reads, const Catalog& catalog,
+                           TaskSpec* source) {
   UsedColumns used;
   for (const sql::TableRead& read : reads)
     if (read.table < catalog.layouts.size()) used[read.table].resize(catalog.layouts[read.table].size());
   for (uint32_t input = 0; input < job.inputs(); ++input) {
     if (job.source_of(input).is_generated()) continue;
     const size_t view = reads[std::stoul(job.source_of(input).paths.at(0).text)].table;
-    for (const RowInput& reader : first_readers(graph.tasks.at(0), input))
-      if (!reader.reads_table && used.contains(view)) add_used_columns(reader, catalog.layouts[view], &used[view]);
+    if (!used.contains(view)) continue;
+    const std::vector<RowInput> readers = first_readers(*source, input);
+    for (const RowInput& reader : readers)
+      if (!reader.reads_table) add_used_columns(reader, catalog.layouts[view], &used[view]);
+    std::vector<OperatorSpecPtr>& chain = chain_of(*source, input);
+    chain.insert(chain.begin(), binary_line_decoder(catalog.layouts[view], readers));
   }
   return used;
 }
@@ -126,9 +132,9 @@ StatusOr<std::unique_ptr<QueryPlan>> QueryPlan::of(sql::DatabaseQuery query, con
   plan->catalog_ = catalog.version;
   RS_ASSIGN_OR_RETURN(job, plan_on_spools(plan->query_.job));
   plan->job_ = std::move(job);
+  std::vector<TaskSpec>& tasks = plan->job_.segments[0].tasks;
   if (!plan->query_.reads.empty())
-    plan->used_ = used_columns(plan->query_.job, plan->job_.segments[0], plan->query_.reads, catalog);
-  const std::vector<TaskSpec>& tasks = plan->job_.segments[0].tasks;
+    plan->used_ = prepare_inputs(plan->query_.job, plan->query_.reads, catalog, &tasks.at(0));
   if (plan->query_.job.inputs() == 1 && tasks.size() == 2 && tasks[0].forks.empty() && tasks[1].chain.empty())
     plan->chain_.emplace(std::span<const OperatorSpecPtr>(tasks[0].chain), static_cast<Emitter*>(plan.get()));
   return plan;
@@ -267,7 +273,7 @@ StatusOr<Spool> QueryPlan::run_chain(Database* database, TableReader* reader) {
       });
   reader->release();
   if (status.ok() && rest.bytes() > 0) {
-    output_->allow(most_result_bytes(rest.bytes()));
+    output_->allow(most_result_bytes(rest.bytes() + reader->saved_bytes()));
     status = feed_copy(*database, rest);
   }
   Spool output = *std::exchange(output_, std::nullopt);
@@ -291,13 +297,13 @@ StatusOr<std::unique_ptr<SpooledRows>> QueryPlan::run_on_copies(Database* databa
       if (reader->has_read_ends() && !parts_.at(sorted)->has_enough()) continue;
       return result_of(*sorted, *std::move(output));
     }
-    RS_ASSIGN_OR_RETURN(output, run_job(database, std::move(inputs)));
+    RS_ASSIGN_OR_RETURN(output, run_job(database, std::move(inputs), reader->saved_bytes()));
     RS_ASSIGN_OR_RETURN(is_whole, reader->has_read_ends() ? has_whole_result(output, needed) : true);
     if (is_whole) return result_of(query_, std::move(output));
   }
 }
 
-StatusOr<Spool> QueryPlan::run_job(Database* database, std::vector<Spool> inputs) const {
+StatusOr<Spool> QueryPlan::run_job(Database* database, std::vector<Spool> inputs, uint64_t saved_bytes) const {
   constexpr uint64_t kMostInlineBytes = 256u << 10;
   const DatabaseDeps& deps = database->deps();
   uint64_t input_bytes = 0;
@@ -311,7 +317,7 @@ StatusOr<Spool> QueryPlan::run_job(Database* database, std::vector<Spool> inputs
     file.at_start = files.stat(file.path).value();
   }
   io::limit_own_memory(pgwire::kMaxBackendBytes + (graph.tasks.size() + 2) * kThreadStackBytes);
-  Spool output = database->new_spool(most_result_bytes(input_bytes));
+  Spool output = database->new_spool(most_result_bytes(input_bytes + saved_bytes));
   InlineRunner own_thread(deps.clock);
   const std::unique_ptr<io::Runner> threads = input_bytes > kMostInlineBytes ? io::thread_runner(*deps.clock) : nullptr;
   NullLogStore logs;

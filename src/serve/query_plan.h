@@ -45,7 +45,7 @@ class QueryPlan final : Emitter {
   std::optional<Spool> run_part(Database* database, const sql::DatabaseQuery& part, const Spool* copy);
   std::optional<sql::ColumnTest> find_keys(Database* database, const sql::JoinedKey& key, const Spool* other);
   StatusOr<std::unique_ptr<SpooledRows>> run_on_copies(Database* database, TableReader* reader);
-  StatusOr<Spool> run_job(Database* database, std::vector<Spool> inputs) const;
+  StatusOr<Spool> run_job(Database* database, std::vector<Spool> inputs, uint64_t saved_bytes) const;
 
   const sql::DatabaseQuery query_;
   uint64_t catalog_ = 0;  // The version for which it was compiled.

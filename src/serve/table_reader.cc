@@ -14,6 +14,14 @@ namespace rs::serve {
 namespace {
 constexpr const char* kStalePlan = "the views have been changed";
 constexpr size_t kBlockBytes = 32u << 10;
+
+// Returns what JSON adds to a binary row: the names, the punctuation, and the digits of numbers and dates.
+size_t spelling_bytes(const std::vector<DataType>& columns) {
+  constexpr size_t kBytesBesideName = 12;
+  size_t bytes = 0;
+  for (const DataType& column : columns) bytes += column.name.size() + kBytesBesideName;
+  return bytes;
+}
 }  // namespace
 
 bool is_stale_plan(const Status& error) { return error == absl::AbortedError(kStalePlan); }
@@ -44,16 +52,25 @@ Status TableReader::read(const sql::TableRead& table, size_t first_block_bytes, 
   RS_RETURN_IF_ERROR(take_snapshot());
   const std::vector<rows::RowLayout>& layouts = database_.catalog().layouts;
   const std::vector<bool>* const used = table.table < layouts.size() ? &used_.at(table.table) : nullptr;
+  // A binary row has no parameters, and is copied with its unused columns, which may be long.
+  const bool keeps_binary =
+      used != nullptr && values_.empty() && 2 * std::ranges::count(*used, true) > std::ssize(*used);
+  const size_t spelling = keeps_binary ? spelling_bytes(database_.catalog().tables[table.table].columns) : 0;
   TextBuffer lines;
   Status status;
   bool has_enough = false;
   size_t block_bytes = first_block_bytes;
   RS_RETURN_IF_ERROR(visit_rows(table, [&](std::string_view, const views::CountedRow& counted) {
     for (int64_t copy = 0; copy < counted.count && status.ok() && !has_enough; ++copy) {
-      const size_t begin = lines.size();
-      used != nullptr ? layouts[table.table].put_json(counted.row, &lines, used) : void(lines.append(counted.row));
-      lines.cut(lines.size() - 1);
-      lines.append(std::string_view(members_).substr(lines.size() == begin + 1 && !values_.empty() ? 1 : 0));
+      if (keeps_binary && rows::is_binary_row(counted.row)) {
+        lines.append(counted.row).push_back('\n');
+        saved_bytes_ += spelling;
+      } else {
+        const size_t begin = lines.size();
+        used != nullptr ? layouts[table.table].put_json(counted.row, &lines, used) : void(lines.append(counted.row));
+        lines.cut(lines.size() - 1);
+        lines.append(std::string_view(members_).substr(lines.size() == begin + 1 && !values_.empty() ? 1 : 0));
+      }
       if (lines.size() < block_bytes) continue;
       status = take(lines.view(), &has_enough);
       lines.clear();
@@ -145,6 +162,7 @@ StatusOr<std::vector<Spool>> TableReader::copy(const std::vector<sql::TableRead>
                                                const FindKeys& find_keys) {
   if (!tables.empty()) RS_RETURN_IF_ERROR(take_snapshot());
   end_rows_ = end_rows;
+  saved_bytes_ = 0;
   has_read_ends_ = has_sorted_rows_ = false;
   std::vector<sql::TableRead> narrowed = tables;
   std::vector<Spool> copies;

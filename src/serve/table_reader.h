@@ -22,7 +22,7 @@ class TableReader {
   TableReader(Database* database, uint64_t catalog, const Settings& settings, std::span<const std::string> parameters,
               const UsedColumns& used);
 
-  // Passes on blocks of lines until `take` fails, or sets *has_enough.
+  // Passes on blocks of lines until `take` fails, or sets *has_enough. A line is JSON or a binary row.
   using Take = std::function<Status(std::string_view lines, bool* has_enough)>;
   Status read(const sql::TableRead& table, size_t first_block_bytes, const Take& take);
   // Returns the results of JoinedKey::values for the copy of the other table, or nothing if they are too many. The copy
@@ -34,6 +34,7 @@ class TableReader {
                                     const FindKeys& find_keys);
   bool has_read_ends() const { return has_read_ends_; }      // The last copy lacks rows that pass the table's tests.
   bool has_sorted_rows() const { return has_sorted_rows_; }  // It comes from an end, and has no ties.
+  uint64_t saved_bytes() const { return saved_bytes_; }      // As JSON, the lines would be about this much longer.
   void release() { snapshot_.reset(); }
 
  private:
@@ -51,7 +52,7 @@ class TableReader {
   rows::Arena arena_;
   std::vector<rows::Value> values_;
   std::shared_ptr<views::Snapshot> snapshot_;
-  uint64_t end_rows_ = UINT64_MAX;
+  uint64_t end_rows_ = UINT64_MAX, saved_bytes_ = 0;
   bool has_read_ends_ = false, has_sorted_rows_ = false;
 };
 
