@@ -1,7 +1,9 @@
-// A key is traced back through the programs and joins before it, as long as they only copy its values.
+// A key is traced back through the programs and joins before it, as long as each of its values comes from one column.
 #include "operators/weighted/join_paths.h"
 
 #include <algorithm>
+#include <array>
+#include <ranges>
 #include <span>
 #include <utility>
 
@@ -16,19 +18,34 @@
 namespace rs::weighted {
 namespace {
 // A value in a program. If there are cells, the slot holds a typed line, and the last number is the position in it.
-// That cell may be a typed line again.
+// That cell may be a typed line again. The functions are applied to what is found there, beginning with the last one.
 struct TracedValue {
   rows::Slot slot = rows::kLineSlot;
   std::vector<uint32_t> cells = {};
-  bool operator==(const TracedValue&) const = default;
+  std::vector<rows::Expression> functions = {};  // Each reads one column, which has neither a slot nor a name.
+
+  bool operator==(const TracedValue& other) const {
+    const auto bytes = [](const rows::Expression& function) { return write_fields(function); };
+    return slot == other.slot && cells == other.cells &&
+           std::ranges::equal(functions, other.functions, {}, bytes, bytes);
+  }
 };
 using TracedValues = std::vector<TracedValue>;
 
+rows::Expression with_column(rows::Expression function, rows::Slot slot) {
+  for (rows::Node& node : function.nodes)
+    if (node.kind == rows::Node::Kind::kColumn) node = {.kind = node.kind, .slot = slot};
+  return function;
+}
+
 bool trace_one_step(const rows::Step& step, TracedValue* value) {
   if (const auto* const compute = std::get_if<rows::Compute>(&step)) {
-    const rows::Node& root = compute->value.nodes.back();
-    if (root.kind != rows::Node::Kind::kColumn) return false;
-    value->slot = root.slot;
+    const std::vector<rows::Slot> read = rows::slots_read(step);
+    const bool is_copy = compute->value.nodes.back().kind == rows::Node::Kind::kColumn;
+    if (read.empty() || std::ranges::count(read, read[0]) != std::ssize(read) || !(is_copy || value->cells.empty()))
+      return false;
+    if (!is_copy) value->functions.push_back(with_column(compute->value, 0));
+    value->slot = read[0];
     return true;
   }
   if (const auto* const parse = std::get_if<rows::Parse>(&step)) {
@@ -57,6 +74,17 @@ TracedValue traced_back(const rows::Program& program, TracedValue value, bool ne
   return value;
 }
 
+bool only_converts(const rows::Step& step) {
+  constexpr std::array<std::string_view, 6> kConversions = {"as_type", "cast_text", "cast_to",
+                                                            "collate", "constrain", "untrimmed"};
+  const auto converts = [&](const rows::Node& node) {
+    return node.kind <= rows::Node::Kind::kConstant || std::ranges::count(kConversions, node.text) > 0;
+  };
+  const auto* const compute = std::get_if<rows::Compute>(&step);
+  return compute != nullptr ? std::ranges::all_of(compute->value.nodes, converts)
+                            : std::holds_alternative<rows::Parse>(step);
+}
+
 // A wrong answer costs only memory or time, because the index compares the two keys of each row.
 bool has_columns_of(const IndexKey& key, const std::string& key_types) {
   const std::vector<DataType> columns = parse_schema(key_types).value_or(DataType()).children;
@@ -65,17 +93,21 @@ bool has_columns_of(const IndexKey& key, const std::string& key_types) {
     rows::prune(&program, {&slot, 1});
     const std::optional<std::vector<JsonPath>> paths = rows::weighted_paths(program, {&slot, 1});
     return paths && paths->size() == 1 && absl::EqualsIgnoreCase(paths->front().back().name, column.name) &&
-           (column.is_integer() || column.kind == DataType::Kind::kText);
+           (column.is_integer() || column.kind == DataType::Kind::kText || column.kind == DataType::Kind::kUuid);
   };
-  return std::ranges::equal(key.slots, columns, reads_column);
+  return std::ranges::all_of(key.program.steps, only_converts) && std::ranges::equal(key.slots, columns, reads_column);
 }
 
-// Each step that remains is one of the program's, so the key never fails for a row that the program passes on.
+// Every row that reaches the join has passed all steps that remain, so the key does not fail for such a row.
 std::optional<IndexKey> index_key_of(const rows::Program& program, const TracedValues& values, const TaskSpec& table) {
   IndexKey key{program, {}};
   for (const TracedValue& value : values) {
-    const TracedValue place = traced_back(program, value, true);
+    TracedValue place = traced_back(program, value, true);
     if (!place.cells.empty()) return std::nullopt;
+    for (const rows::Expression& function : place.functions | std::views::reverse) {
+      key.program.steps.emplace_back(rows::Compute{with_column(function, place.slot), key.program.slots});
+      place.slot = key.program.slots++;
+    }
     key.slots.push_back(place.slot);
   }
   const auto is_needless = [](const rows::Step& step) {
@@ -206,13 +238,15 @@ class PathPlanner {
   }
 
   // Returns where one side has a cell of the join's lines. In an inner join, a key stands for that of the other side.
+  // A function such as coalesce() could give a key to the nulls of a left join, which no right row has.
   static std::optional<TracedValue> value_on_side(const std::array<Input, 2>& inputs, size_t side, bool is_inner,
                                                   TracedValue value) {
     const size_t left_cells = std::max<size_t>(inputs[kLeftSide].spec->carried.size(), 1);
     const size_t own_side = value.cells.back() < left_cells ? kLeftSide : kRightSide;
     const size_t cell = value.cells.back() - (own_side == kLeftSide ? 0 : left_cells);
     const JoinInputSpec& own = *inputs.at(own_side).spec;
-    if (cell >= own.carried.size()) return std::nullopt;
+    const bool may_fill_nulls = !is_inner && own_side == kRightSide && !value.functions.empty();
+    if (cell >= own.carried.size() || may_fill_nulls) return std::nullopt;
     value.cells.pop_back();
     value.slot = own.carried[cell];
     const TracedValue origin = traced_back(own.program, value);
