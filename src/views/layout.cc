@@ -18,7 +18,8 @@ constexpr uint64_t kSignBit = uint64_t{1} << 63;
 constexpr char kValuePart = '\1', kOtherPart = '\2', kNullPart = '\3';
 
 void put_ordered(uint64_t number, size_t bytes, std::string* out) {
-  while (bytes-- > 0) out->push_back(static_cast<char>(number >> (8 * bytes)));
+  const uint64_t ordered = __builtin_bswap64(number);
+  out->append(reinterpret_cast<const char*>(&ordered + 1) - bytes, bytes);
 }
 
 uint64_t read_ordered(std::string_view bytes) {

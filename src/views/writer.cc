@@ -1,7 +1,9 @@
 #include "views/writer.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
+#include <cstring>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,7 +18,9 @@ namespace rs::views {
 namespace {
 constexpr size_t kChangePieceBytes = 64u << 10, kSnapshotStepBytes = 1u << 20;
 // LMDB holds the pages of an open transaction in memory. While nobody can read the rows, it need not be an epoch.
-constexpr uint64_t kUnsavedBytes = 16u << 20;
+// Changes in the order of their keys return to no page, so they are saved sooner, and their memory is used again.
+constexpr uint64_t kUnsavedBytes = 16u << 20, kUnsavedSortedBytes = 1u << 20;
+constexpr size_t kMostPendingBytes = 32u << 20;  // It has room for the rows of an epoch of a first load.
 
 Status file_failure(const Status& cause) {
   if (cause.ok()) return cause;
@@ -33,6 +37,19 @@ bool take_number(std::string_view* line, Int* number) {
   if (error != std::errc() || !line->starts_with(' ')) return false;
   line->remove_prefix(1);
   return true;
+}
+
+// The key of an integer does not need its spelling, which takes longer than all the rest.
+rows::Value key_value(std::string_view binary_row, size_t place, const DataType& column, rows::Arena* arena) {
+  rows::BinaryCell cell;
+  for (rows::BinaryCellReader reader(binary_row); column.is_number() && reader.next(&cell) && cell.place <= place;)
+    if (cell.place == place && cell.tag == rows::kNumberCell) return rows::Value::of_integer(cell.word);
+  return rows::RowLayout::member(binary_row, place, arena);
+}
+
+// GCC would drop a call that only prefetches.
+[[gnu::always_inline]] inline void prefetch_start(const char* bytes) {
+  for (const size_t offset : {0, 64, 128, 192}) __builtin_prefetch(bytes + offset);
 }
 }  // namespace
 
@@ -78,48 +95,63 @@ Writer::Writer(const std::vector<Definition>& views, std::unique_ptr<io::SortedF
   header_.failed_until.resize(views.size());
 }
 
-void Writer::put_key(size_t view, size_t index, std::string_view row, std::string* key) {
+Writer::Pending Writer::Pending::of(std::string_view key, std::string_view row, uint32_t view, int64_t weight,
+                                    rows::Arena* arena) {
+  std::array<uint64_t, 2> words;
+  RS_CHECK(key.size() >= sizeof words, "a key ends with the hash of its row");
+  std::memcpy(words.data(), key.data(), sizeof words);
+  char* const bytes = arena->reserve(key.size() + row.size());
+  arena->commit(std::copy_n(row.data(), row.size(), std::copy_n(key.data(), key.size(), bytes)));
+  return {.head = static_cast<unsigned __int128>(__builtin_bswap64(words[0])) << 64 | __builtin_bswap64(words[1]),
+          .bytes = bytes,
+          .key_bytes = static_cast<uint32_t>(key.size()),
+          .row_bytes = static_cast<uint32_t>(row.size()),
+          .view = view,
+          .weight = weight};
+}
+
+// Sets key_ to the key of the row, without its hash.
+void Writer::begin_key(size_t view, size_t index, std::string_view row) {
   View& of = views_[view % views_.size()];
-  *key = table_prefix(view, index);
+  key_ = table_prefix(view, index);
+  value_arena_.clear();
   for (const uint32_t column : of.orders[index]) {
     rows::Value value;
     if (rows::is_binary_row(row))
-      value = rows::RowLayout::member(row, column, &arena_);
+      value = key_value(row, column, of.columns[column], &value_arena_);
     else
-      of.readers[column].member(rows::Value::of_json(row), &arena_, &value);
-    put_key_part(of.columns[column], value, key);
+      of.readers[column].member(rows::Value::of_json(row), &value_arena_, &value);
+    put_key_part(of.columns[column], value, &key_);
   }
-  put_row_hash(row, key);
 }
 
 Status Writer::read_lines(const Update& update) {
-  pending_.clear();
-  arena_.clear();
   std::vector<uint32_t> views;
   for (const uint64_t id : update.ids)
     views.push_back(static_cast<uint32_t>(std::ranges::find(ids_, id) - ids_.begin()));
   for (std::string_view lines = update.lines; !lines.empty();) {
     const size_t end = lines.find('\n');
-    Pending change{.row = lines.substr(0, end)};
-    if (end == lines.npos || !take_number(&change.row, &change.view) || change.view >= views.size() ||
-        !take_number(&change.row, &change.weight))
+    std::string_view row = lines.substr(0, end);
+    uint32_t number = 0;
+    int64_t weight = 0;
+    if (end == lines.npos || !take_number(&row, &number) || number >= views.size() || !take_number(&row, &weight))
       return malformed_update();
     lines.remove_prefix(end + 1);
-    change.view = views[change.view];
-    if (change.view == ids_.size()) continue;
-    put_key(change.view, 0, change.row, &key_);
-    change.key = arena_.copy(key_);
-    for (const char byte : change.key.substr(0, sizeof change.head))
-      change.head = change.head << 8 | static_cast<uint8_t>(byte);
-    pending_.push_back(change);
+    if (views[number] == ids_.size()) continue;
+    begin_key(views[number], 0, row);
+    put_row_hash(row, &key_);
+    pending_.push_back(Pending::of(key_, row, views[number], weight, &pending_arena_));
+    pending_bytes_ += sizeof(Pending) + key_.size() + row.size();
   }
   return Ok();
 }
 
-// In the order of their keys, the changes of a row are adjacent, and so are those that fall into one page of the file.
+// The keys of a first load often ascend from epoch to epoch, so the pending changes are best written between two.
 Status Writer::apply(const Update& update) {
   if (update.epoch != header_.epoch || update.is_snapshot || update.is_fill) {
-    keeps_changes_ = header_.is_filled && !update.is_snapshot && !update.is_fill;
+    const bool is_epoch = !update.is_snapshot && !update.is_fill;
+    if (is_epoch && (header_.is_filled || pending_bytes_ >= kMostPendingBytes / 4)) RS_RETURN_IF_ERROR(write_pending());
+    keeps_changes_ = header_.is_filled && is_epoch;
     pieces_ = 0;
   }
   if (!update.is_fill) {
@@ -132,40 +164,85 @@ Status Writer::apply(const Update& update) {
   }
   has_changed_ = true;
   RS_RETURN_IF_ERROR(read_lines(update));
-  const auto precedes = [](const Pending& a, const Pending& b) {
-    return a.head != b.head ? a.head < b.head : a.key < b.key;
-  };
-  if (!update.is_snapshot) std::ranges::sort(pending_, precedes);
-  for (auto next = pending_.begin(); next != pending_.end();) {
-    Pending sum = *next;
-    while (++next != pending_.end() && next->key == sum.key) sum.weight += next->weight;
-    if (sum.weight != 0) change_row(sum);
-  }
-  store_piece();
-  unsaved_bytes_ += update.lines.size();
   if (!is_published_ && broken(Variant::kViewsShownInRecovery)) return show();
-  if (unsaved_bytes_ >= kUnsavedBytes && (!is_published_ || !header_.is_filled)) return commit();
+  return keeps_changes_ || pending_bytes_ >= kMostPendingBytes ? write_pending() : file_failure(file_->status());
+}
+
+Status Writer::write_pending() {
+  RS_RETURN_IF_ERROR(write_entries(&pending_, &Writer::change_row));
+  store_piece();
+  const auto has_no_index = [this](const Pending& change) {
+    return change.weight == 0 || views_[change.view].orders.size() == 1;
+  };
+  std::erase_if(pending_, has_no_index);
+  for (size_t index = 1; index <= kMaxIndexes && !pending_.empty(); ++index) RS_RETURN_IF_ERROR(write_index(index));
+  pending_.clear();
+  pending_arena_.clear();
+  pending_bytes_ = 0;
   return file_failure(file_->status());
 }
 
-void Writer::change_row(const Pending& change) {
-  const std::optional<std::string_view> stored = file_->get(change.key);
-  const int64_t before = stored ? read_counted_row(*stored).count : 0, after = before + change.weight;
+Status Writer::write_index(size_t index) {
+  std::vector<Pending> entries;
+  rows::Arena arena;
+  for (const Pending& change : pending_) {
+    if (index >= views_[change.view].orders.size()) continue;
+    begin_key(change.view, index, change.row());
+    key_.append(change.key().substr(change.key_bytes - kRowHashBytes));
+    entries.push_back(Pending::of(key_, change.key(), change.view, change.weight, &arena));
+  }
+  return write_entries(&entries, &Writer::change_index);
+}
+
+// In the order of their keys, the changes of a row are adjacent, and so are those that fall into one page of the file.
+// A page that overflows is split in the middle, so ascending keys would leave each page half empty. Four of every nine
+// therefore come in a second pass, which fills the pages to nine tenths. Changes for subscribers keep their order.
+Status Writer::write_entries(std::vector<Pending>* entries, void (Writer::*write)(Pending*)) {
+  constexpr size_t kPeriod = 9, kEntriesOfPass = 128 * kPeriod, kEntriesAhead = 8;
+  const auto precedes = [](const Pending& a, const Pending& b) {
+    return a.head != b.head ? a.head < b.head : a.key() < b.key();
+  };
+  std::ranges::sort(*entries, precedes);
+  for (size_t i = 1; i < entries->size(); ++i) {
+    Pending &previous = (*entries)[i - 1], &entry = (*entries)[i];
+    if (previous.head == entry.head && previous.key() == entry.key()) entry.weight += std::exchange(previous.weight, 0);
+  }
+  const size_t passes = keeps_changes_ ? 1 : 2;
+  for (size_t first = 0; first < entries->size(); first += kEntriesOfPass) {
+    const size_t end = std::min(first + kEntriesOfPass, entries->size());
+    for (size_t pass = 0; pass < passes; ++pass) {
+      for (size_t i = first; i < end; ++i) {
+        if (pass == 0 && i + kEntriesAhead < end) prefetch_start((*entries)[i + kEntriesAhead].bytes);
+        Pending& entry = (*entries)[i];
+        if (i % kPeriod % passes != pass || entry.weight == 0) continue;
+        unsaved_bytes_ += entry.key_bytes + entry.row_bytes;
+        (this->*write)(&entry);
+      }
+    }
+    RS_RETURN_IF_ERROR(commit_if_large());
+  }
+  return Ok();
+}
+
+// Leaves the weight 1 in the change if the indexes gain the row, -1 if they lose it, and otherwise 0.
+void Writer::change_row(Pending* change) {
+  const std::optional<std::string_view> stored = file_->get(change->key());
+  const int64_t before = stored ? read_counted_row(*stored).count : 0, after = before + change->weight;
   value_.clear();
-  put_counted_row({after, change.row}, &value_);
-  after == 0 ? file_->erase(change.key) : file_->put(change.key, value_);
-  const auto view = static_cast<uint32_t>(change.view % views_.size());
-  const bool is_replaced = view != change.view;
+  put_counted_row({after, change->row()}, &value_);
+  after == 0 ? file_->erase(change->key()) : file_->put(change->key(), value_);
+  const auto view = static_cast<uint32_t>(change->view % views_.size());
+  const bool is_replaced = view != change->view;
   negative_rows_ += (after < 0 ? 1 : 0) - (before < 0 ? 1 : 0);
   if (after < 0) negative_example_ = views_[view].definition.name;
   if (is_replaced || !is_replacing_ || views_[view].definition.replaces == 0)
-    keep_change(view, {before, after, change.row});
-  if (is_replaced) return;
-  for (size_t index = 1; index < views_[view].orders.size() && (before == 0 || after == 0); ++index) {
-    put_key(view, index, change.row, &key_);
-    after == 0 ? file_->erase(key_) : file_->put(key_, change.key);
-  }
-  header_.rows[view] += change.weight;
+    keep_change(view, {before, after, change->row()});
+  if (!is_replaced) header_.rows[view] += change->weight;
+  change->weight = is_replaced ? 0 : (before == 0 ? 1 : 0) - (after == 0 ? 1 : 0);
+}
+
+void Writer::change_index(Pending* change) {
+  change->weight < 0 ? file_->erase(change->key()) : file_->put(change->key(), change->row());
 }
 
 void Writer::keep_change(uint32_t view, const Change& change) {
@@ -200,6 +277,7 @@ void Writer::swap_row(size_t view, std::string_view key, std::string_view value)
 }
 
 StatusOr<bool> Writer::swap_step() {
+  RS_RETURN_IF_ERROR(write_pending());
   while (swapped_views_ < views_.size() && views_[swapped_views_].definition.replaces == 0) ++swapped_views_;
   if (swapped_views_ == views_.size()) {
     swapped_views_ = 0;
@@ -253,7 +331,8 @@ void Writer::drop_old_changes() {
   }
 }
 
-Status Writer::check_counts() const {
+Status Writer::end_epoch() {
+  RS_RETURN_IF_ERROR(write_pending());
   if (negative_rows_ == 0) return Ok();
   return make_error(ErrorId::kNegativeCount,
                     "a row was deleted from the view " + negative_example_ + ", which does not have it",
@@ -267,13 +346,20 @@ Status Writer::commit() {
   return file_failure(file_->commit());
 }
 
+Status Writer::commit_if_large() {
+  const bool is_large = unsaved_bytes_ >= (keeps_changes_ ? kUnsavedBytes : kUnsavedSortedBytes);
+  return is_large && (!is_published_ || !header_.is_filled) ? commit() : Ok();
+}
+
 Status Writer::show() {
+  RS_RETURN_IF_ERROR(write_pending());
   if (std::exchange(has_changed_, false)) RS_RETURN_IF_ERROR(commit());
   return std::exchange(is_published_, true) ? Ok() : file_failure(file_->publish());
 }
 
 // The entries of a view's indexes follow its rows, and are skipped.
 StatusOr<bool> Writer::snapshot_step(const std::function<void(const Update&)>& take) {
+  RS_RETURN_IF_ERROR(write_pending());
   std::string lines, next;
   for (size_t view = 0; view < ids_.size() && next.empty(); ++view) {
     const std::string prefix = table_prefix(view, 0), number = absl::StrCat(view, " ");

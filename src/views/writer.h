@@ -45,13 +45,13 @@ class Writer {
   void forget_changes(uint64_t epoch);
 
   // Ends an epoch. It fails with kNegativeCount if a row has been deleted more often than it was inserted (R4).
-  Status check_counts() const;
+  Status end_epoch();
   // Lets readers see all that has been applied. It must be whole epochs, and durable (V1).
   Status show();
   // Passes on a few MiB of the rows as updates, and returns true if those were the last. Nothing is applied meanwhile.
   StatusOr<bool> snapshot_step(const std::function<void(const Update&)>& take);
 
-  const Header& header() const { return header_; }
+  const Header& header() const { return header_; }  // Its numbers of rows are exact after end_epoch() and show().
   // For the lines of an epoch: the ids of the views, followed by those that they replace.
   const std::vector<uint64_t>& ids() const { return ids_; }
 
@@ -63,21 +63,31 @@ class Writer {
     std::deque<rows::JsonReader> readers = {};  // One for each column.
   };
   struct Pending {
-    std::string_view key, row;
+    unsigned __int128 head = 0;   // The first bytes of the key, which decide most comparisons.
+    const char* bytes = nullptr;  // The key, followed by the row. An entry of an index has the row's key as its row.
+    uint32_t key_bytes = 0, row_bytes = 0;
     uint32_t view = 0;  // An index into ids_.
     int64_t weight = 0;
-    unsigned __int128 head = 0;  // The first bytes of the key, which decide most comparisons.
+
+    static Pending of(std::string_view key, std::string_view row, uint32_t view, int64_t weight, rows::Arena* arena);
+    std::string_view key() const { return {bytes, key_bytes}; }
+    std::string_view row() const { return {bytes + key_bytes, row_bytes}; }
   };
   enum class SwapPhase : uint8_t { kNewRows, kOldRows };
 
   Status read_lines(const Update& update);
   void keep_change(uint32_t view, const Change& change);
   void swap_row(size_t view, std::string_view key, std::string_view value);
-  void put_key(size_t view, size_t index, std::string_view row, std::string* key);
-  void change_row(const Pending& change);
+  void begin_key(size_t view, size_t index, std::string_view row);
+  Status write_pending();
+  Status write_entries(std::vector<Pending>* entries, void (Writer::*write)(Pending*));
+  Status write_index(size_t index);
+  void change_row(Pending* change);
+  void change_index(Pending* change);
   void store_piece();
   void drop_old_changes();
   Status commit();
+  Status commit_if_large();
 
   std::deque<View> views_;
   std::vector<uint64_t> ids_;
@@ -85,7 +95,7 @@ class Writer {
   std::string definitions_;  // The first commit stores them, because the file belongs to the thread that uses it first.
   Header header_;
   bool is_published_ = false, has_changed_ = true;
-  uint64_t unsaved_bytes_ = 0;  // Of the lines since the last commit.
+  uint64_t unsaved_bytes_ = 0;  // Of the entries that were written since the last commit.
   int64_t negative_rows_ = 0;
   std::string negative_example_;
 
@@ -99,8 +109,9 @@ class Writer {
   size_t swapped_views_ = 0;
   SwapPhase swap_phase_ = SwapPhase::kNewRows;
   std::string swap_from_;
-  std::vector<Pending> pending_;
-  rows::Arena arena_;
+  std::vector<Pending> pending_;  // Changes that no subscriber gets wait here, so that many are written in one order.
+  size_t pending_bytes_ = 0;
+  rows::Arena pending_arena_, value_arena_;
   std::string key_, value_;
 };
 }  // namespace rs::views

@@ -244,7 +244,9 @@ class ViewsOperator final : public StatefulOperator {
         .ids = {writer->ids().begin(), writer->ids().begin() + std::ssize(views_)}};
     if (next_ < closing_.size()) {
       lines_.clear();
-      while (next_ < closing_.size() && lines_.size() < kStepBytes) lines_ += *closing_[next_++].payload;
+      // A small entry lies in one record of the log, and so need not stay in memory during a recovery.
+      const size_t step_bytes = header.is_filled ? kStepBytes : kChunkBytes;
+      while (next_ < closing_.size() && lines_.size() < step_bytes) lines_ += *closing_[next_++].payload;
       update.lines = lines_;
       // R8: the writer cancels changes only within one update, and subscribers would see those between two.
       const bool is_whole_epoch = !closed.partial && next_ == closing_.size() && net_.empty();
@@ -260,7 +262,7 @@ class ViewsOperator final : public StatefulOperator {
     }
     wants_another_part_ = !net_.empty();
     if (wants_another_part_) return true;
-    RS_RETURN_IF_ERROR(writer->check_counts());
+    RS_RETURN_IF_ERROR(writer->end_epoch());
     update.lines = {};
     update.is_filled = !closed.is_filling;
     is_swapping_ = state_.is_changing() && (update.is_filled || !state_.awaits_input());
