@@ -40,6 +40,18 @@ TEST(Journal, OneSyncServesAllTasks) {
   for (uint32_t task = 0; task < 10; ++task) EXPECT_EQ(rig.logs[task]->durable_end(), 1u);
 }
 
+TEST(Journal, LittleMoreSpaceIsReservedThanIsUsed) {
+  constexpr size_t kRecordBytes = 100'000;
+  Rig rig;
+  ASSERT_TRUE(rig.boot().ok());
+  ASSERT_TRUE(rig.open(1).ok());
+  for (size_t records = 1; records <= 50; ++records) {
+    rig.append(1, std::string(kRecordBytes, 'x'));
+    rig.run();
+    ASSERT_LE(rig.world.disk.used_bytes(), records * kRecordBytes * 9 / 8 + 300'000);
+  }
+}
+
 TEST(Journal, GroupsAreBounded) {
   Rig rig;
   ASSERT_TRUE(rig.boot().ok());

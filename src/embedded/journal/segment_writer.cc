@@ -9,7 +9,7 @@
 
 namespace rs::journal {
 namespace {
-constexpr uint64_t kFirstReserve = 1u << 20;
+constexpr uint64_t kLeastReserve = 256u << 10;
 }  // namespace
 
 Status SegmentWriter::named(const Status& status, const char* act) const {
@@ -51,10 +51,10 @@ Status SegmentWriter::begin(uint64_t number, uint64_t previous_end, std::vector<
   return Ok();
 }
 
-// Doubles what is reserved: a state that stays small takes little, and a big one is not asked often.
+// An eighth more than is needed wastes little space, and takes few calls for a segment.
 Status SegmentWriter::reserve(uint64_t end) {
   if (end <= reserved_ || reserved_ >= reserve_bytes_) return Ok();
-  reserved_ = std::min(reserve_bytes_, std::max(kFirstReserve, 2 * end));
+  reserved_ = std::min(reserve_bytes_, end + std::max(kLeastReserve, end / 8));
   const Status status = file_->preallocate(reserved_);
   if (!absl::IsResourceExhausted(status)) return named(status, "reserve space for");
   reserved_ = reserve_bytes_;  // it is only ahead of need: whether there is room for a group, its write tells
