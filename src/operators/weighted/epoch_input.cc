@@ -1,6 +1,8 @@
 #include "operators/weighted/epoch_input.h"
 
 #include <algorithm>
+#include <bit>
+#include <numeric>
 #include <utility>
 
 #include "base/bytes.h"
@@ -25,6 +27,27 @@ uint64_t leading_bytes(std::string_view row) {
   uint64_t word = 0;
   row.copy(reinterpret_cast<char*>(&word), sizeof word);
   return __builtin_bswap64(word);
+}
+
+// Hashes are spread evenly, so their first bits bring the items near their places without a comparison.
+template <class Item, class Order>
+void sort_by_hash(std::vector<Item>* items, Order order) {
+  constexpr size_t kFewItems = 64;
+  constexpr int kMostBits = 16;
+  if (items->size() <= kFewItems) return void(std::ranges::sort(*items, {}, order));
+  const int bits = std::min<int>(std::bit_width(items->size()), kMostBits);
+  std::vector<size_t> places(size_t{1} << bits);
+  for (const Item& item : *items) ++places[item.hash >> (64 - bits)];
+  std::exclusive_scan(places.begin(), places.end(), places.begin(), size_t{0});
+  std::vector<Item> sorted(items->size());
+  for (const Item& item : *items) sorted[places[item.hash >> (64 - bits)]++] = item;
+  size_t first = 0;
+  for (const size_t end : places) {
+    const std::span<Item> bucket = std::span(sorted).subspan(first, end - first);
+    if (!std::ranges::is_sorted(bucket, {}, order)) std::ranges::sort(bucket, {}, order);
+    first = end;
+  }
+  *items = std::move(sorted);
 }
 }  // namespace
 
@@ -108,7 +131,7 @@ void EpochInput::sort_items() {
     return;
   }
   const auto place_of = [](const Item& item) { return std::pair(item.hash, item.rank); };
-  std::ranges::sort(items_, {}, place_of);
+  sort_by_hash(&items_, place_of);
   // The rows themselves are read only where the ranks are equal.
   for (auto first = items_.begin(), end = first; first != items_.end(); first = end) {
     while (end != items_.end() && place_of(*end) == place_of(*first)) ++end;
@@ -134,7 +157,8 @@ void EpochInput::read_next() {
   constexpr size_t kItemsAhead = 8, kSortedStepBytes = size_t{1} << 20;
   next_ = {};
   if (!sorter_) {
-    if (next_item_ + kItemsAhead < items_.size()) __builtin_prefetch(items_[next_item_ + kItemsAhead].entry);
+    if (next_item_ + kItemsAhead < items_.size())
+      for (const size_t offset : {0, 64, 128}) __builtin_prefetch(items_[next_item_ + kItemsAhead].entry + offset);
     if (next_item_ == items_.size()) return;
     const Item& item = items_[next_item_++];
     next_ = change_at(item.entry, item.hash);
