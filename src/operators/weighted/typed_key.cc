@@ -33,10 +33,17 @@ std::optional<rows::Value> text_in_key(std::string_view text, const DataType& ty
   return rows::Value::of_text(arena->copy("local " + std::to_string(time->micros)));
 }
 
+// Its text is its key, whether or not it fits the type.
+bool is_plain_integer(const rows::Value& value) {
+  if (value.type != rows::Type::kInteger || value.data == nullptr || value.size == 0) return false;
+  const auto is_digit = [](char byte) { return byte >= '0' && byte <= '9'; };
+  return !value.text().starts_with('0') && std::ranges::all_of(value.text(), is_digit);
+}
+
 // Equal values of the type give results with the same text.
 rows::Value value_in_key(const rows::Value& given, const DataType& type, rows::Arena* arena) {
   constexpr rows::ValueRules kRules = {rows::ValueRules::kInfiniteTimes | rows::ValueRules::kExactFloats};
-  if (type.kind == DataType::Kind::kAny) return given;
+  if (type.kind == DataType::Kind::kAny || (type.is_integer() && is_plain_integer(given))) return given;
   if (given.type >= rows::Type::kText && given.size > 0)
     if (const std::optional<rows::Value> key = text_in_key(given.text(), type, arena)) return *key;
   const std::optional<rows::Value> value = rows::converted(given, type, rows::Conversion::kConstraint, arena, kRules);
