@@ -194,11 +194,25 @@ Status Writer::write_index(size_t index) {
   return write_entries(&entries, &Writer::change_index);
 }
 
+// Except at the end of the file, a page that overflows is split in the middle, so ascending keys would leave each page
+// half empty. Of each period, the entries at odd places therefore come in a second pass, which nearly fills the pages.
+// A shorter period leaves more room for large entries. Changes for subscribers keep their order.
+size_t Writer::period_of_passes(std::span<const Pending> entries) {
+  constexpr size_t kBytesOfPeriod = 800, kNodeBytes = 10;  // The first is a fifth of a page.
+  if (keeps_changes_) return 1;
+  bool is_at_end = true;
+  file_->scan(entries.front().key(), [&](std::string_view, std::string_view) {
+    is_at_end = false;
+    return false;
+  });
+  size_t bytes = 0;
+  for (const Pending& entry : entries) bytes += kNodeBytes + entry.key_bytes + entry.row_bytes;
+  return is_at_end ? 1 : (kBytesOfPeriod * entries.size() / bytes) | 1;
+}
+
 // In the order of their keys, the changes of a row are adjacent, and so are those that fall into one page of the file.
-// A page that overflows is split in the middle, so ascending keys would leave each page half empty. Four of every nine
-// therefore come in a second pass, which fills the pages to nine tenths. Changes for subscribers keep their order.
 Status Writer::write_entries(std::vector<Pending>* entries, void (Writer::*write)(Pending*)) {
-  constexpr size_t kPeriod = 9, kEntriesOfPass = 128 * kPeriod, kEntriesAhead = 8;
+  constexpr size_t kEntriesOfPass = 1024, kEntriesAhead = 8;
   const auto precedes = [](const Pending& a, const Pending& b) {
     return a.head != b.head ? a.head < b.head : a.key() < b.key();
   };
@@ -207,14 +221,14 @@ Status Writer::write_entries(std::vector<Pending>* entries, void (Writer::*write
     Pending &previous = (*entries)[i - 1], &entry = (*entries)[i];
     if (previous.head == entry.head && previous.key() == entry.key()) entry.weight += std::exchange(previous.weight, 0);
   }
-  const size_t passes = keeps_changes_ ? 1 : 2;
   for (size_t first = 0; first < entries->size(); first += kEntriesOfPass) {
-    const size_t end = std::min(first + kEntriesOfPass, entries->size());
-    for (size_t pass = 0; pass < passes; ++pass) {
-      for (size_t i = first; i < end; ++i) {
-        if (pass == 0 && i + kEntriesAhead < end) prefetch_start((*entries)[i + kEntriesAhead].bytes);
-        Pending& entry = (*entries)[i];
-        if (i % kPeriod % passes != pass || entry.weight == 0) continue;
+    const std::span<Pending> part(entries->data() + first, std::min(kEntriesOfPass, entries->size() - first));
+    const size_t period = period_of_passes(part);
+    for (size_t pass = 0; pass < 2; ++pass) {
+      for (size_t i = 0; i < part.size(); ++i) {
+        if (pass == 0 && i + kEntriesAhead < part.size()) prefetch_start(part[i + kEntriesAhead].bytes);
+        Pending& entry = part[i];
+        if (i % period % 2 != pass || entry.weight == 0) continue;
         unsaved_bytes_ += entry.key_bytes + entry.row_bytes;
         (this->*write)(&entry);
       }

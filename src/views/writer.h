@@ -4,6 +4,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -81,6 +82,7 @@ class Writer {
   void begin_key(size_t view, size_t index, std::string_view row);
   Status write_pending();
   Status write_entries(std::vector<Pending>* entries, void (Writer::*write)(Pending*));
+  size_t period_of_passes(std::span<const Pending> entries);
   Status write_index(size_t index);
   void change_row(Pending* change);
   void change_index(Pending* change);

@@ -74,22 +74,29 @@ TEST(ViewWriter, ANegativeCountIsFoundBeforeTheViewsAreFilled) {
   EXPECT_FALSE(writer.end_epoch().ok());
 }
 
+// The rows of the second view come first in one case, so those of the first are not written at the end of the file.
 TEST(ViewWriter, AFirstLoadFillsThePagesOfTheFile) {
-  const std::string directory = testing::TempDir() + absl::StrCat("view-writer-", std::random_device()());
-  Writer writer(two_views({}), io::create_lmdb(directory, 1).value());
-  std::vector<uint64_t> ids(40'000);
+  constexpr size_t kKeyAndNodeBytes = 40;
+  std::vector<uint64_t> ids(20'000);
   std::iota(ids.begin(), ids.end(), 0);
   std::ranges::shuffle(ids, std::mt19937_64(1));
-  size_t entry_bytes = 0;
-  for (const uint64_t id : ids) {
-    constexpr size_t kKeyAndNodeBytes = 40;
-    const std::string row = row_with(id, 80);
-    ASSERT_EQ(writer.apply({.epoch = 1, .ids = {1, 2}, .lines = absl::StrCat(id % 2, " 1 ", row, "\n")}), Ok());
-    entry_bytes += kKeyAndNodeBytes + row.size();
+  for (const bool is_at_end : {false, true}) {
+    for (const size_t note_bytes : {10, 90, 190}) {
+      const std::string directory = testing::TempDir() + absl::StrCat("view-writer-", std::random_device()());
+      Writer writer(two_views({}), io::create_lmdb(directory, 1).value());
+      ASSERT_EQ(writer.apply({.epoch = 1, .ids = {2}, .lines = is_at_end ? "" : "0 1 " + row_with(0) + "\n"}), Ok());
+      ASSERT_EQ(writer.end_epoch(), Ok());
+      size_t bytes = 0;
+      for (const uint64_t id : ids) {
+        const std::string row = row_with(id, note_bytes);
+        ASSERT_EQ(writer.apply({.epoch = 2, .ids = {1}, .lines = "0 1 " + row + "\n"}), Ok());
+        bytes += kKeyAndNodeBytes + row.size();
+      }
+      ASSERT_EQ(writer.show(), Ok());
+      EXPECT_LT(std::filesystem::file_size(directory + "/current"), bytes * (is_at_end ? 12 : 14) / 10) << note_bytes;
+      io::remove_lmdb_directory(directory);
+    }
   }
-  ASSERT_EQ(writer.show(), Ok());
-  EXPECT_LT(std::filesystem::file_size(directory + "/current"), entry_bytes * 5 / 4);
-  io::remove_lmdb_directory(directory);
 }
 }  // namespace
 }  // namespace rs::views
