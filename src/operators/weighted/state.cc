@@ -14,6 +14,7 @@ namespace rs::weighted {
 namespace {
 // The first byte of a body. The number of the Values is added to kValueTag and kErasureTag.
 enum EntryTag : uint8_t { kRowsTag = 0, kValueTag = 1, kErasureTag = 3, kErrorsTag = 5, kTagLimit = 6 };
+constexpr size_t kPrefetchedEntries = 32;
 
 void put_state_entry(std::string_view key, int tag, uint64_t number, std::string_view bytes, std::string* payload) {
   std::string head(1, static_cast<char>(tag));
@@ -25,6 +26,14 @@ void put_state_entry(std::string_view key, int tag, uint64_t number, std::string
 
 // The usual due time, which is none, becomes zero.
 uint64_t due_code(int64_t due) { return static_cast<uint64_t>(due ^ StateStore::kNeverDue); }
+
+// Prefetches the keys of the next entries, which are taken for current values.
+void prefetch_entries(ByteReader in, const StateStore& store) {
+  std::vector<StateStore::Key> keys;
+  keys.reserve(kPrefetchedEntries);
+  for (; keys.size() < kPrefetchedEntries && in.ok() && !in.done(); in.string()) keys.emplace_back(in.string());
+  store.prefetch(keys);
+}
 }  // namespace
 
 void put_rows_entry(std::string_view group, std::string_view row, int64_t weight, std::string* payload) {
@@ -57,6 +66,7 @@ Status WeightedState::fold(std::string_view payload) {
   constexpr size_t kEntriesBetweenSpills = 256;
   ByteReader in(payload);
   for (size_t entries = 1; !in.done(); ++entries) {
+    if (entries % kPrefetchedEntries == 1) prefetch_entries(in, values_[0]);
     const std::string_view key = in.string();
     ByteReader body(in.string());
     const auto tag = body.fixed<uint8_t>();
