@@ -14,6 +14,7 @@
 #include "io/real/new_file.h"
 #include "io/real/processes.h"
 #include "io/real/real.h"
+#include "lifecycle/rebuild.h"
 #include "plan/bind/lookup_tables.h"
 
 namespace rs {
@@ -137,6 +138,7 @@ StatusOr<uint32_t> write_restored_logs(const SnapshotStart& start, const std::st
   const Incarnation writer(journal->start_number() << 20);
   Scratch scratch(start.scratch);
   LayoutMove move{start.snapshot.job.graph, start.graph, start.origins, 0, Incarnation(writer.value + 1), {}, &scratch};
+  move.filled = joins_to_fill(move.before, move.now, start.origins);
   for (const TaskSpec& task : start.graph.tasks) {
     if (!task.sink || task.sink->refused ||
         (task.sink->mode != SinkMode::kAppend && task.sink->mode != SinkMode::kAppendLean))

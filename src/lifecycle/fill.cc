@@ -10,6 +10,7 @@
 #include "engine/log/task_log.h"
 #include "engine/source/input_slots.h"
 #include "engine/task/fold_work.h"
+#include "engine/task/line_limit.h"
 #include "lifecycle/fill_route.h"
 #include "lifecycle/fingerprint.h"
 #include "lifecycle/past_rows.h"
@@ -19,6 +20,7 @@
 #include "operators/weighted/specs.h"
 #include "operators/weighted/state.h"
 #include "operators/weighted/stored_results.h"
+#include "operators/weighted/table_rows.h"
 
 namespace rs {
 namespace {
@@ -163,12 +165,21 @@ class Fill::Steps {
     return node;
   }
 
+  // R11: a join must get exactly the rows that the running job would find for it. The rows of a table have no limit
+  // while they are vectors.
+  static OperatorSpecPtr limit_of(const FillSide& side, const GroupEdge& edge) {
+    const bool has_lines = !edge.operators.empty() || !weighted::emits_vectors(side.graph.task(edge.from));
+    return side.graph.task(edge.to).right_from > 0 && has_lines ? line_limit(side.graph.graph().max_line_bytes)
+                                                                : nullptr;
+  }
+
   // The state of a join has the errors of both its inputs, also of those whose rows it has not stored (R11).
   void connect_unstored(FillSide* side, uint32_t group, uint32_t sides, FillNode* to) {
     for (const GroupEdge* edge : side->graph.edges_into(group))
       if (weighted::is_unstored(sides, edge->is_right ? kRightSide : kLeftSide))
         node_of(side, edge->from, side->past.way(*edge))
-            .routes.emplace_back(*edge, FillRoute::Options{edge->output->combine, 0, true}, &to->input, &spool_);
+            .routes.emplace_back(*edge, FillRoute::Options{edge->output->combine, 0, true, limit_of(*side, *edge)},
+                                 &to->input, &spool_);
   }
 
   // The join keeps its state, and gets the rows of the sides that it stores only in the new plan.
@@ -190,7 +201,8 @@ class Fill::Steps {
       if (way == PastRows::Way::kNone) continue;
       const bool is_known = side == &old_ || (setup_.origins[edge->to] && edge->to != new_.graph.views());
       FillRoute::Options options{combiner ? combiner : edge->output->combine,
-                                 side == &old_ || has_quarantine() ? 0 : edge->output->error_owner, is_known};
+                                 side == &old_ || has_quarantine() ? 0 : edge->output->error_owner, is_known,
+                                 limit_of(*side, *edge)};
       node_of(side, edge->from, way).routes.emplace_back(*edge, std::move(options), &to->input, &spool_);
     }
   }

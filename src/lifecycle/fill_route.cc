@@ -5,13 +5,21 @@
 #include "format/text/scan.h"
 
 namespace rs {
+namespace {
+
+std::vector<OperatorSpecPtr> with_last(std::vector<OperatorSpecPtr> operators, const OperatorSpecPtr& last) {
+  if (last != nullptr) operators.push_back(last);
+  return operators;
+}
+
+}  // namespace
 
 FillRoute::FillRoute(const GroupEdge& edge, Options options, FillInput* input, Spool* spool)
     : edge_(edge),
       options_(std::move(options)),
       input_(*input),
       spool_(*spool),
-      chain_(edge.operators, this),
+      chain_(with_last(edge.operators, options_.last), this),
       combiner_(options_.combiner ? options_.combiner->make_combiner() : nullptr) {}
 
 Status FillRoute::add(std::string_view lines) {

@@ -23,6 +23,7 @@ class FillRoute final : private Emitter {
     OperatorSpecPtr combiner = nullptr;  // Without one, the input gets lines, which begin with the edge's prefix.
     uint32_t error_owner = 0;            // See OutputSpec.
     bool skips_failed_rows = false;      // The job has already dealt with them.
+    OperatorSpecPtr last = nullptr;      // If it is set, it follows the operators of the edge.
   };
 
   // The edge, the input and the spool must outlive the route.

@@ -105,14 +105,8 @@ Status continue_gates(const GroupGraph& before, const GroupGraph& groups, uint32
   return Ok();
 }
 
-// R11: a fill gives a kept join the rows of each side that only the new plan stores.
 JobChange with_filled_joins(const Graph& before, const Graph& after, JobChange change) {
-  const GroupGraph old_groups(before), groups(after);
-  for (uint32_t group = 0; group < groups.size(); ++group) {
-    const std::optional<uint32_t> origin = change.groups[group];
-    if (origin && (old_groups.task(*origin).unstored_sides & ~groups.task(group).unstored_sides) != 0)
-      change.filled.push_back(group);
-  }
+  for (const uint32_t group : joins_to_fill(before, after, change.groups)) change.filled.push_back(group);
   std::ranges::sort(change.filled);
   return change;
 }
@@ -739,6 +733,17 @@ std::optional<Uuid> external_id_of_inputs(const Graph& graph) {
   for (const std::string& config : input_configs(graph))
     if (const StatusOr<ExternalEnd> end = decode_end(config); end.ok()) return end->job;
   return std::nullopt;
+}
+
+std::vector<uint32_t> joins_to_fill(const Graph& before, const Graph& after, const Origins& origins) {
+  const GroupGraph old_groups(before), groups(after);
+  std::vector<uint32_t> joins;
+  for (uint32_t group = 0; group < groups.size(); ++group) {
+    const std::optional<uint32_t> origin = origins.at(group);
+    if (origin && (old_groups.task(*origin).unstored_sides & ~groups.task(group).unstored_sides) != 0)
+      joins.push_back(group);
+  }
+  return joins;
 }
 
 std::string reading_line(uint64_t rows) {

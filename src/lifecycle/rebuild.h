@@ -31,6 +31,11 @@ std::optional<Uuid> external_id_of_inputs(const Graph& graph);
 // With which a job that has the same stages as this one must be planned, so that no gate loses its lines.
 Gates gates_to_keep(const Graph& graph);
 
+// Returns the groups of the joins that keep their states, but store an input only in the new plan (R11). `origins` is
+// JobChange::groups.
+std::vector<uint32_t> joins_to_fill(const Graph& before, const Graph& after,
+                                    const std::vector<std::optional<uint32_t>>& origins);
+
 std::string reading_line(uint64_t rows);  // The last line of the plan of an update that fills something.
 
 struct ChangeOptions {

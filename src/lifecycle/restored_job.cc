@@ -257,9 +257,6 @@ StatusOr<std::vector<std::optional<uint32_t>>> continue_stages(const RestoredJob
     const ErrorReport report = report_of(change.status());
     return make_error(ErrorId::kSnapshotRefused, report.message, report.details);
   }
-  if (!change->filled.empty())
-    return snapshot_refused("a join of this job needs rows that the snapshot's job has kept only in its tables",
-                            kKeepTheJob);
   RS_RETURN_IF_ERROR(check_states_continue(old.graph, *graph, change->groups));
   keep_table_files(old.graph, graph);
   if (old.restarts_input) note_restarted_inputs(graph);

@@ -34,6 +34,7 @@ StatusOr<JobPlan> plan_start(const JobSpec& job, const std::vector<ResolvedInput
     for (uint32_t input = 0; input < inputs.size(); ++input) same_inputs.emplace_back(input);
     if (earlier.replaces_tasks) {
       keep_table_layouts(stored.graph, same_inputs, &graph);
+      // The job has the same stages, and so the same tasks. Their logs lack the rows that the stored plan leaves out.
       for (size_t id = 0; id < std::min(graph.tasks.size(), stored.graph.tasks.size()); ++id)
         graph.tasks[id].unstored_sides = stored.graph.tasks[id].unstored_sides;
     } else {

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "control/layout.h"
+#include "lifecycle/rebuild.h"
 #include "node/jobs/task_stores.h"
 
 namespace rs {
@@ -33,6 +34,10 @@ Status SnapshotImport::continue_job(JobSpec spec, SubmittedJob* job, JobRecord* 
   fix_parallelism(nullptr, 1, &spec);
   RS_ASSIGN_OR_RETURN(origins, continue_stages(old_, identity_of(spec, "/"), &job->graph));
   if (old_.epoch.value == 0) return Ok();
+  if (!joins_to_fill(old_.graph, job->graph, origins).empty())
+    return snapshot_refused(
+        "a join of the snapshot reads its tables in one task, so a cluster cannot give it other tasks at once",
+        "restore the snapshot with its own job, and then change the parallelism with an update");
   set_former_layout(old_.graph, job);
   for (const std::optional<uint32_t> origin : origins) job->origins.push_back(origin.value_or(kNewGroup));
   record->layout = 2;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "engine/task/line_limit.h"
 #include "format/data_type.h"
 #include "operators/planning/symbolic_run.h"
 #include "operators/weighted/specs.h"
@@ -64,8 +65,8 @@ bool trace_one_step(const rows::Step& step, TracedValue* value) {
   return true;
 }
 
-// Returns the earliest place in the program that has the same value. With `needs_slot`, it stops at the first place
-// that is no cell.
+// Returns the earliest place in the program that has the same value. With `needs_slot`, it stops as soon as the value
+// has a slot of its own.
 TracedValue traced_back(const rows::Program& program, TracedValue value, bool needs_slot = false) {
   for (auto step = program.steps.rbegin(); step != program.steps.rend(); ++step) {
     if (needs_slot && value.cells.empty()) break;
@@ -136,7 +137,10 @@ const JoinSpec* equality_join_of(const TaskSpec& task) {
 
 class PathPlanner {
  public:
-  PathPlanner(const Graph& graph, TaskId circuit) : graph_(graph), circuit_(circuit) {}
+  PathPlanner(const Graph& graph, TaskId circuit) : graph_(graph), circuit_(circuit) {
+    for (const TaskSpec& task : graph.tasks)
+      facts_.push_back(task.circuit == circuit ? facts_of_result(task) : ResultFacts());
+  }
 
   std::unique_ptr<const JoinPath> by_key(const TaskSpec& join, size_t side) const {
     const std::optional<Input> input = input_of(join, side);
@@ -155,9 +159,7 @@ class PathPlanner {
     };
     if (has_filter(input->output->combine)) return true;
     if (std::ranges::any_of(operators_of(sender, 0, input->output->fork), has_filter)) return true;
-    const JoinSpec* const earlier = equality_join_of(sender);
-    return earlier != nullptr &&
-           (is_filtered(sender, kLeftSide) || (!earlier->marks_matches() && is_filtered(sender, kRightSide)));
+    return input->sender.value < facts_.size() && facts_[input->sender.value].is_filtered;
   }
 
   // True if each step of the path goes by a primary key. The path may be null.
@@ -169,6 +171,12 @@ class PathPlanner {
   }
 
  private:
+  static constexpr size_t kMostVisits = 256;  // Views that read each other twice could take exponential time.
+  struct ResultFacts {
+    // A fill needs the rows that a join has not stored, and it can compute those of a left join only from its inputs.
+    bool can_fill = false;
+    bool is_filtered = false;
+  };
   struct Input {
     TaskId sender;
     const OutputSpec* output = nullptr;
@@ -202,17 +210,31 @@ class PathPlanner {
            std::ranges::all_of(task.in, is_from_source);
   }
 
-  // A fill needs the rows that a join has not stored, and it can compute those of a left join only from its inputs.
-  bool can_be_filled_from(const TaskSpec& task) const {
-    const auto can_send = [this](ChannelId channel) { return can_be_filled_from(sender_of(channel)); };
-    return stored_result_of(task) != StoredResult::kNone ||
-           (equality_join_of(task) != nullptr && std::ranges::all_of(task.in, can_send));
+  // An inner join with an aggregate counts as a filter, because SQL writes a semi join in that way.
+  ResultFacts facts_of_result(const TaskSpec& task) const {
+    const JoinSpec* const join = equality_join_of(task);
+    const auto can_send = [this](ChannelId channel) {
+      const TaskId sender = graph_.channels[channel.value].from;
+      return stored_result_of(sender_of(channel)) != StoredResult::kNone ||
+             (sender.value < facts_.size() && facts_[sender.value].can_fill);
+    };
+    const auto is_aggregate = [this](ChannelId channel) {
+      return sender_of(channel).fold != nullptr && options_of<WeightedStats>(*sender_of(channel).fold) != nullptr;
+    };
+    ResultFacts facts{.can_fill = stored_result_of(task) != StoredResult::kNone};
+    if (join == nullptr) return facts;
+    facts.can_fill |= std::ranges::all_of(task.in, can_send);
+    facts.is_filtered =
+        is_filtered(task, kLeftSide) ||
+        (!join->marks_matches() && (is_filtered(task, kRightSide) || std::ranges::any_of(task.in, is_aggregate)));
+    return facts;
   }
 
   // The values are in the program of the input's combiner.
   std::unique_ptr<const JoinPath> by_values(const Input& input, TracedValues values) const {
     const TaskSpec& sender = graph_.tasks[input.sender.value];
-    if (sender.circuit != circuit_ || values.empty() || !can_be_filled_from(sender)) return nullptr;
+    if (++visits_ > kMostVisits || sender.circuit != circuit_ || values.empty() || !facts_[input.sender.value].can_fill)
+      return nullptr;
     JoinPath path{input.sender, operators_of(sender, 0, input.output->fork), input.output->combine};
     const auto writes_lines = [](const OperatorSpecPtr& verb) { return facts_of(verb).line != rows::kLineSlot; };
     const auto first_writer = std::ranges::find_if(path.operators, writes_lines);
@@ -223,6 +245,8 @@ class PathPlanner {
       for (TracedValue& value : values) value.slot = *line;
       program = (*verb)->row_input().program;
     }
+    path.first_reader = (path.operators.empty() ? path.combiner : path.operators[0])->row_input();
+    path.operators.push_back(line_limit(graph_.max_line_bytes));
     if (is_table(sender)) path.index = index_key_of(*program, values, sender);
     const bool is_found = path.index || (equality_join_of(sender) != nullptr && trace_to_line(*program, &values) &&
                                          pass_join(sender, values, &path));
@@ -275,15 +299,20 @@ class PathPlanner {
 
   const Graph& graph_;
   const TaskId circuit_;
+  std::vector<ResultFacts> facts_;  // By task.
+  mutable size_t visits_ = 0;
 };
-}  // namespace
 
 // A left join must know at once whether a key has any right row, however many there are.
+bool may_be_unstored(const TaskSpec& task, size_t side) {
+  const JoinSpec* const spec = equality_join_of(task);
+  return spec != nullptr && task.circuit && !(spec->marks_matches() && side == kRightSide);
+}
+}  // namespace
+
 std::unique_ptr<const JoinPath> path_to_input(const Graph& graph, TaskId join, size_t side) {
   const TaskSpec& task = graph.tasks.at(join.value);
-  const JoinSpec* const spec = equality_join_of(task);
-  if (spec == nullptr || !task.circuit || (spec->marks_matches() && side == kRightSide)) return nullptr;
-  return PathPlanner(graph, *task.circuit).by_key(task, side);
+  return may_be_unstored(task, side) ? PathPlanner(graph, task.circuit.value()).by_key(task, side) : nullptr;
 }
 
 // An index has all rows of its table. A filtered input is therefore stored, unless a change reads only one row of each
@@ -292,10 +321,11 @@ void choose_unstored_sides(Graph* graph) {
   for (uint32_t id = 0; id < graph->tasks.size(); ++id) {
     TaskSpec& task = graph->tasks[id];
     for (const size_t side : {kLeftSide, kRightSide}) {
-      const std::unique_ptr<const JoinPath> path = path_to_input(*graph, TaskId(id), side);
-      if (path == nullptr) continue;
+      if (!may_be_unstored(task, side)) continue;
       const PathPlanner planner(*graph, task.circuit.value());
-      if (!planner.is_filtered(task, side) || planner.finds_one_row(path.get())) task.unstored_sides |= 1U << side;
+      const std::unique_ptr<const JoinPath> path = planner.by_key(task, side);
+      if (path != nullptr && (!planner.is_filtered(task, side) || planner.finds_one_row(path.get())))
+        task.unstored_sides |= 1U << side;
     }
   }
 }

@@ -20,21 +20,25 @@ struct IndexKey {
 };
 
 // The way from some values of an input's rows to the rows that have them.
+//
+// In `(a JOIN b ON a.k = b.k) JOIN c ON a.v = c.v`, the sender of the left input is the first join. The path begins on
+// its left side, and `to_side` leads there through the index of a.v. With `a.k = c.v`, there would be no `to_side`,
+// because the first join finds its rows by that key anyway.
 struct JoinPath {
   TaskId sender;  // A table or a join.
   // These turn the sender's lines into entries of the input.
   std::vector<OperatorSpecPtr> operators = {};
   OperatorSpecPtr combiner = nullptr;
-  std::optional<IndexKey> index = {};  // It is set if the sender is a table.
-  // Otherwise the rows of this side of the sender are found first, and then their matches. Without a path to that side,
-  // the values are the sender's own key.
+  RowInput first_reader = {};
+  std::optional<IndexKey> index = {};  // It is set if the sender is a table, and the next two are then not used.
   size_t side = kLeftSide;
   std::unique_ptr<const JoinPath> to_side = nullptr;
 };
 
 constexpr bool is_unstored(uint32_t unstored_sides, size_t side) { return (unstored_sides >> side & 1U) != 0; }
 
-// Returns the path from the key of a join to the rows of one input, or null if the join must store that input.
+// Returns the path from the key of a join to the rows of one input, or null if the join must store that input. A stored
+// plan relies on its paths without having them, so a later version must find a path wherever this one does.
 std::unique_ptr<const JoinPath> path_to_input(const Graph& graph, TaskId join, size_t side);
 // Sets TaskSpec::unstored_sides in all tasks, after their circuits have been formed.
 void choose_unstored_sides(Graph* graph);

@@ -50,7 +50,7 @@ class TableStep final : public JoinStep {
       : table_(*table),
         index_(table->index(path.index.value())),
         cursor_(&index_.entries()),
-        batch_(table->layout(), std::array{(path.operators.empty() ? path.combiner : path.operators[0])->row_input()}),
+        batch_(table->layout(), std::array{table->emits_vectors() ? path.first_reader : RowInput()}),
         maker_(path) {}
 
   Steps find(Keys keys, Pause pause, const Receive& receive) override {

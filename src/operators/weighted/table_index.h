@@ -57,11 +57,13 @@ class TableIndex final : private rows::RowReceiver {
 class SharedTable {
  public:
   // The store and the layout must outlive this.
-  SharedTable(StateStore* rows, const rows::RowLayout& layout, Scratch* scratch)
-      : rows_(*rows), layout_(layout), scratch_(scratch) {}
+  SharedTable(StateStore* rows, const rows::RowLayout& layout, bool emits_vectors, Scratch* scratch)
+      : rows_(*rows), layout_(layout), emits_vectors_(emits_vectors), scratch_(scratch) {}
 
   StateStore& rows() { return rows_; }  // By primary key. The values are those of upsert_values.h.
   const rows::RowLayout& layout() const { return layout_; }
+  // A row must be read again in the same form, because only a line can be refused for its length.
+  bool emits_vectors() const { return emits_vectors_; }
   TableIndex& index(const IndexKey& key);  // It is added if it is new. REQUIRES: note_row() has not been called.
   bool has_indexes() const { return !indexes_.empty(); }
 
@@ -73,6 +75,7 @@ class SharedTable {
  private:
   StateStore& rows_;
   const rows::RowLayout& layout_;
+  const bool emits_vectors_;
   Scratch* const scratch_;
   std::map<uint64_t, TableIndex> indexes_;  // By IndexKey::id.
   std::optional<TableBatch> batch_;

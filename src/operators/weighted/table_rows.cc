@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "engine/task/first_readers.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/upsert_values.h"
 #include "rows/program/pushdown.h"
@@ -49,6 +50,11 @@ std::unique_ptr<rows::BinaryBlock> block_for(const rows::RowLayout& layout, std:
     places.push_back(*place);
   }
   return std::make_unique<rows::BinaryBlock>(layout, places);
+}
+
+bool emits_vectors(const TaskSpec& task) {
+  const std::vector<std::string>* const names = table_layout_of(task.fold);
+  return names != nullptr && block_for(rows::RowLayout(*names), first_readers(task)) != nullptr;
 }
 
 std::optional<std::vector<std::string>> members_read(std::span<const RowInput> inputs) {

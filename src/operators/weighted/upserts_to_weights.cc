@@ -58,7 +58,7 @@ class UpsertsOperator final : public WeightedOperator {
         cleared_(scratch_),
         layout_(spec.layout),
         block_(context.task != nullptr ? block_for(layout_, first_readers(*context.task)) : nullptr),
-        shared_(&current_, layout_, scratch_) {}
+        shared_(&current_, layout_, block_ != nullptr, scratch_) {}
 
   SharedTable& shared() { return shared_; }
 

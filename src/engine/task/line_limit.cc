@@ -1,0 +1,42 @@
+#include "engine/task/line_limit.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "base/error.h"
+#include "engine/selection.h"
+#include "engine/task/chunk.h"
+
+namespace rs {
+namespace {
+class LineLimit final : public Operator {
+ public:
+  explicit LineLimit(size_t max_line_bytes) : most_bytes_(max_line_bytes + kKeyRoom) {}
+
+  Status process(const Batch& in, Emitter& out) override {
+    if (std::ranges::none_of(in.runs, [this](Run run) { return run.end - run.begin > most_bytes_; }))
+      return out.emit(in);
+    Status status;
+    const bool keeps_all = selection_.keep(in, [&](std::string_view line) {
+      if (line.size() <= most_bytes_) return true;
+      const std::string why =
+          absl::StrCat("a stage produced a line of ", line.size(), " bytes; the limit is ", most_bytes_ - kKeyRoom);
+      status.Update(out.refuse(line, make_error(ErrorId::kLineTooLong, why)));
+      return false;
+    });
+    RS_RETURN_IF_ERROR(status);
+    const Batch rest = keeps_all ? in : selection_.of(in);
+    return rest.runs.empty() ? Ok() : out.emit(rest);
+  }
+
+ private:
+  const size_t most_bytes_;
+  Selection selection_;
+};
+}  // namespace
+
+OperatorSpecPtr line_limit(size_t max_line_bytes) {
+  return custom_operator([max_line_bytes] { return std::make_unique<LineLimit>(max_line_bytes); });
+}
+}  // namespace rs
