@@ -38,7 +38,7 @@ std::unique_ptr<StatefulOperator> make_operator(const KeptRows& spec, const Stat
 std::unique_ptr<StatefulOperator> make_operator(const TemporalFilter& spec, const StatefulContext& context);
 
 // What the later members of a circuit read. REQUIRES: the operator is a table, or a join of weighted rows.
-struct SharedTable;
+class SharedTable;
 class JoinInputs;
 SharedTable& shared_table_of(StatefulOperator* table);
 JoinInputs& inputs_of_join(StatefulOperator* join);
