@@ -10,6 +10,7 @@
 #include "base/failed_row.h"
 #include "base/hash.h"
 #include "engine/log/entries.h"
+#include "engine/task/line_limit.h"
 #include "engine/task/repair.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
@@ -182,11 +183,8 @@ Status ChunkRouter::pass(const Batch& batch, ChainEnd& end) {
 StatusOr<bool> ChunkRouter::refuse_long(const Batch& batch, ChainEnd& end) {
   Status status;
   const bool all = selection_.keep(batch, [&](std::string_view line) {
-    if (line.size() <= max_made_bytes_) return true;
-    const std::string what =
-        absl::StrCat("a stage produced a line of ", line.size(), " bytes; the limit is ", max_made_bytes_ - kKeyRoom);
-    const Status why = make_error(ErrorId::kLineTooLong, what,
-                                  {{"next", "make the stage write shorter lines, splitting them if necessary"}});
+    const Status why = check_made_line(line, max_made_bytes_ - kKeyRoom);
+    if (why.ok()) return true;
     if (status.ok()) status = line.size() > kLongestMadeLineBytes ? why : end.refuse(line, why);
     return false;
   });

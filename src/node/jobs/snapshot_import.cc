@@ -36,8 +36,9 @@ Status SnapshotImport::continue_job(JobSpec spec, SubmittedJob* job, JobRecord* 
   if (old_.epoch.value == 0) return Ok();
   if (!joins_to_fill(old_.graph, job->graph, origins).empty())
     return snapshot_refused(
-        "a join of the snapshot reads its tables in one task, so a cluster cannot give it other tasks at once",
-        "restore the snapshot with its own job, and then change the parallelism with an update");
+        "the snapshot has a join that keeps no rows of its own, and a cluster cannot restore that with another "
+        "parallelism",
+        "restore the snapshot without giving a job, and then change the parallelism with rainstorm update");
   set_former_layout(old_.graph, job);
   for (const std::optional<uint32_t> origin : origins) job->origins.push_back(origin.value_or(kNewGroup));
   record->layout = 2;

@@ -52,9 +52,13 @@ std::unique_ptr<rows::BinaryBlock> block_for(const rows::RowLayout& layout, std:
   return std::make_unique<rows::BinaryBlock>(layout, places);
 }
 
+std::unique_ptr<rows::BinaryBlock> block_for(const rows::RowLayout& layout, const TaskSpec& table) {
+  return block_for(layout, first_readers(table));
+}
+
 bool emits_vectors(const TaskSpec& task) {
   const std::vector<std::string>* const names = table_layout_of(task.fold);
-  return names != nullptr && block_for(rows::RowLayout(*names), first_readers(task)) != nullptr;
+  return names != nullptr && block_for(rows::RowLayout(*names), task) != nullptr;
 }
 
 std::optional<std::vector<std::string>> members_read(std::span<const RowInput> inputs) {

@@ -26,7 +26,9 @@ void put_weighted_line(std::string_view line, int64_t weight, std::string* lines
 // Returns null unless all the readers can take their columns from binary rows with this layout.
 std::unique_ptr<rows::BinaryBlock> block_for(const rows::RowLayout& layout, std::span<const RowInput> readers);
 
-bool emits_vectors(const TaskSpec& task);  // True for a table whose readers all take such a block.
+// The same for all readers of a table. Unless it returns null, the table emits vectors.
+std::unique_ptr<rows::BinaryBlock> block_for(const rows::RowLayout& layout, const TaskSpec& table);
+bool emits_vectors(const TaskSpec& task);
 
 // Returns the members that are read from the lines of a table, beginning with those of its widest reader.
 // Returns nothing if a reader needs the lines themselves, or a part of a member.

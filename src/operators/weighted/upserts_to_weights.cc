@@ -7,7 +7,6 @@
 
 #include "base/check.h"
 #include "base/variants.h"
-#include "engine/task/first_readers.h"
 #include "operators/ends/debezium/debezium.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/sender.h"
@@ -57,7 +56,7 @@ class UpsertsOperator final : public WeightedOperator {
         held_(state_.values(Values::kHeld)),
         cleared_(scratch_),
         layout_(spec.layout),
-        block_(context.task != nullptr ? block_for(layout_, first_readers(*context.task)) : nullptr),
+        block_(context.task != nullptr ? block_for(layout_, *context.task) : nullptr),
         shared_(&current_, layout_, block_ != nullptr, scratch_) {}
 
   SharedTable& shared() { return shared_; }
