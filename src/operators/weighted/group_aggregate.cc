@@ -78,16 +78,24 @@ class GroupExtreme final : public AggregateWithRows {
   std::string best_;
 };
 
-// Rows that change have no order, so the list has the least values in ascending order.
+// Rows that change have no order, so the list has the least values in ascending order. A later list of the
+// stage is ordered by the values of the earlier ones first, so that the values at one position come from one row.
 class GroupList final : public AggregateWithRows {
  public:
   GroupList(const Aggregation& spec, size_t number, GroupRows* rows) : AggregateWithRows(number, rows), spec_(spec) {}
 
+  void share_with(const GroupAggregate& earlier) override {
+    const auto* const list = dynamic_cast<const GroupList*>(&earlier);
+    if (list != nullptr && rows_.pairs_lists()) previous_ = list;
+  }
   void read(ByteReader&) override {}
   void write(std::string*) const override {}
   bool add(const Value& value, const Value&, int64_t weight, rows::Arena*) override {
+    new_row();
+    if (previous_ != nullptr) row_.append(previous_->row_, previous_->prefix_.size());
+    if (rows_.pairs_lists()) row_.push_back(rows::is_missing(value) ? '\0' : '\1');
     if (rows::is_missing(value)) return true;
-    rows::put_order_key(value, false, &new_row());
+    rows::put_order_key(value, false, &row_);
     return rows_.add(end_row(value), weight) >= 0;
   }
   std::optional<Value> result(rows::Arena* arena) override {
@@ -106,6 +114,7 @@ class GroupList final : public AggregateWithRows {
 
  private:
   const Aggregation& spec_;
+  const GroupList* previous_ = nullptr;
 };
 
 class GroupDistinct final : public AggregateWithRows {

@@ -19,6 +19,7 @@ class GroupRows {
   virtual OrderedStore::Cursor& seek(std::string_view from) = 0;
   virtual int64_t step_back(std::string* row) = 0;     // See OrderedStore.
   virtual bool only_appends() const { return false; }  // True if no weight of the input is negative.
+  virtual bool pairs_lists() const { return false; }   // See WeightedStats.
 };
 
 class GroupAggregate {

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "base/rules.h"
 #include "base/variants.h"
 #include "operators/aggregate/stats/aggregate_table.h"
 #include "operators/aggregate/stats/results.h"
@@ -91,6 +92,7 @@ StatusOr<PlannedVerb> plan_stats(StatsSpec stats, std::vector<RowColumn> columns
     if (rows->is_window_bound(stats.keys[i])) window_keys.push_back(i);
   const bool marks_empty_groups = stage.marks_empty_groups && bounds.empty() && !stats.aggregations.empty();
   WeightedStats spec{std::move(stats), rows->weight() ? rows->weight() : take_weight(rows), marks_empty_groups};
+  spec.pairs_lists = rows->rules->lists_current_rows && spec.has_several_lists();
   spec.stats.program = rows->take_program(used_slots(spec));
   rows->read_results(std::move(columns), spec.stats.keys.size());
   for (const size_t key : window_keys) rows->set_window_bound(rows->columns()[key].slot);

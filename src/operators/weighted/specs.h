@@ -25,8 +25,10 @@ struct WeightedStats {
   StatsSpec stats;
   WeightSlot weight;
   bool marks_empty_groups = false;  // See StageContext.
+  bool pairs_lists = false;         // All lists without `distinct` have their rows in the same order.
   void list_slots(SlotList& f) const { f(stats, weight); }
   VerbFacts facts() const { return {.emits_net_changes = true}; }
+  bool has_several_lists() const;
 };
 
 // It also serves `dedup` and `limit`, which have no ranks.
@@ -146,6 +148,7 @@ bool enriches_from_table(const TaskSpec& task);  // True for a join with AsOf::k
 template <class Fields>
 void fields_of(WeightedStats& spec, Fields& f) {
   f(spec.stats, spec.weight, spec.marks_empty_groups);
+  f.tail(spec, &WeightedStats::pairs_lists);
 }
 template <class Fields>
 void fields_of(WeightedTop& spec, Fields& f) {

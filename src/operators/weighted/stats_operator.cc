@@ -50,6 +50,7 @@ class StatsOperator final : public WeightedOperator, private GroupRows {
         spec_(spec.stats),
         marks_empty_groups_(spec.marks_empty_groups),
         only_appends_(!spec.weight),
+        pairs_lists_(spec.pairs_lists),
         has_row_without_input_(spec_.keys.empty() && !stats::required_slot(spec_)),
         cursor_(&state_.rows()) {
     const std::vector<rows::Slot> slots = argument_slots(spec_);
@@ -84,6 +85,7 @@ class StatsOperator final : public WeightedOperator, private GroupRows {
   }
   int64_t step_back(std::string* row) override { return state_.rows().step_back(group_, row); }
   bool only_appends() const override { return only_appends_; }
+  bool pairs_lists() const override { return pairs_lists_; }
 
   Steps apply_epoch() override {
     const Group total("");
@@ -182,7 +184,7 @@ class StatsOperator final : public WeightedOperator, private GroupRows {
   }
 
   const StatsSpec& spec_;
-  const bool marks_empty_groups_, only_appends_, has_row_without_input_;
+  const bool marks_empty_groups_, only_appends_, pairs_lists_, has_row_without_input_;
   std::vector<rows::Value> values_;  // The arguments of the present change.
   std::vector<BoundAggregate> aggregates_;
   Cursor cursor_;

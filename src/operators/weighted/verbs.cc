@@ -95,6 +95,13 @@ class WeightedVerb final : public VerbOf<Spec>, public TakesWeights {
 };
 }  // namespace
 
+bool WeightedStats::has_several_lists() const {
+  return std::ranges::count_if(stats.aggregations, [](const Aggregation& each) {
+           return !each.is_distinct &&
+                  (each.kind == Aggregation::Kind::kList || each.kind == Aggregation::Kind::kJoinedText);
+         }) > 1;
+}
+
 template <class Spec>
 VerbPtr weighted_verb(Spec spec) {
   return make_verb<WeightedVerb<Spec>>(std::move(spec));
