@@ -29,11 +29,12 @@ JoinInputs::JoinInputs(const JoinSpec& spec, const StatefulContext& context, Ord
       stored_(*stored),
       most_cached_bytes_(context.scratch != nullptr ? std::min(kJoinCacheBytes, context.scratch->state_bytes() / 4)
                                                     : kJoinCacheBytes) {
+  if (spec.range) ranged_.emplace(*spec.range);
   for (const size_t side : {kLeftSide, kRightSide}) {
     if (context.circuit == nullptr || !is_unstored(context.unstored_sides, side)) continue;
     Unstored& input = *(sides_.at(side) = std::make_unique<Unstored>(context.scratch));
     input.path = path_to_input(context.circuit->graph, context.circuit->id, side);
-    if (input.path != nullptr) input.step = make_step(*input.path, *context.circuit);
+    if (input.path != nullptr) input.step = make_step(*input.path, *context.circuit, context.scratch);
   }
 }
 
@@ -46,21 +47,38 @@ bool JoinInputs::request(size_t side, const StateStore::Key& key) {
   return true;
 }
 
+void JoinInputs::request_range(const StateStore::Key& key, std::string_view kept, std::string_view other) {
+  const size_t side = 1 - side_of_row(kept);
+  if (stores(side)) return;
+  Unstored& input = *sides_.at(side);
+  input.requested.push_back(key);
+  input.ranges.push_back(ranged_.value().search_for(input.arena.copy(kept), input.arena.copy(other)));
+  input.range_bytes += kept.size() + other.size() + sizeof(RangeSearch);
+}
+
+bool JoinInputs::has_many_requests(size_t side) const {
+  constexpr size_t kMostRangeBytes = size_t{128} << 10;
+  return !stores(side) && sides_.at(side)->range_bytes >= kMostRangeBytes;
+}
+
 Steps JoinInputs::load(size_t side, WeightedOperator::Pause pause) {
   if (stores(side) || sides_.at(side)->requested.empty()) co_return;
   Unstored& input = *sides_.at(side);
   const JoinStep::Receive cache_rows = [&](std::string_view entries) -> Steps {
     while (!entries.empty()) {
       const Change entry = take_entry(&entries);
-      add_cached(entry.group, entry.row, entry.weight);
+      add_cached(entry.group, ranged_ ? ranged_->kept(entry.row) : entry.row, entry.weight);
     }
     co_await pause;
   };
   if (input.step != nullptr)
-    co_await input.step->find(input.requested, pause, cache_rows);
+    co_await input.step->find({input.requested, input.ranges}, pause, cache_rows);
   else
     pause.fail(make_error(ErrorId::kStateDamaged, "a join of the stored plan cannot find the rows of its input"));
   input.requested.clear();
+  input.ranges.clear();
+  input.arena.clear();
+  input.range_bytes = 0;
   pause.fail(input.cache.make_room());
 }
 
@@ -73,8 +91,10 @@ int64_t JoinInputs::add_cached(const StateStore::Key& key, std::string_view row,
 void JoinInputs::begin_reading() {
   if (readers_++ > 0) return;
   for (const std::unique_ptr<Unstored>& input : sides_) {
-    if (input == nullptr || (input->added_bytes < most_cached_bytes_ && !input->cache.has_spilled())) continue;
+    if (input == nullptr || input->step == nullptr) continue;
+    if (!ranged_ && input->added_bytes < most_cached_bytes_ && !input->cache.has_spilled()) continue;
     input->cache.clear();
+    input->step->forget();
     input->added_bytes = 0;
   }
 }

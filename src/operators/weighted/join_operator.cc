@@ -97,9 +97,10 @@ class WeightedJoinOperator final : public OrderedJoin {
         inputs_(spec, context, &state_.rows()),
         matches_{Cursor(&inputs_.rows(kLeftSide)), Cursor(&inputs_.rows(kRightSide))},
         expiring_(&state_.rows()),
-        in_range_(&state_.rows()),
+        ranged_(inputs_.ranged()),
+        in_range_{RangeCursor(&inputs_.rows(kLeftSide)), RangeCursor(&inputs_.rows(kRightSide))},
         changes_(context.scratch, 1) {
-    if (spec.range) state_.keep_rows_in(&ranged_.emplace(*spec.range));
+    state_.keep_rows_in(ranged_);
   }
 
   JoinInputs& inputs() { return inputs_; }
@@ -140,7 +141,7 @@ class WeightedJoinOperator final : public OrderedJoin {
          expiring_.next()) {
       const std::string_view row = expiring_.row().substr(kTimedBytes);
       add_row(key, expiring_.row(), -expiring_.count());
-      add_row(key, ranged_ ? ranged_->kept(row) : row, -expiring_.count());
+      add_row(key, ranged_ != nullptr ? ranged_->kept(row) : row, -expiring_.count());
       if (row[0] == kRightRow && leaves_unmatched_rows(key)) {
         add_row(key, row, expiring_.count());
         note_expiry(key, row, expiring_.count());
@@ -192,9 +193,11 @@ class WeightedJoinOperator final : public OrderedJoin {
   Steps apply_gathered() {
     inputs_.begin_reading();
     for (const size_t side : {kLeftSide, kRightSide}) {
-      for (ChangedGroup& changed : gathered_)
-        if (changed.has_changes.at(1 - side))
-          changed.has_new_rows.at(side) = inputs_.request(side, {changed.key, changed.hash});
+      for (ChangedGroup& changed : gathered_) {
+        if (!changed.has_changes.at(1 - side) || inputs_.stores(side)) continue;
+        changed.has_new_rows.at(side) = ranged_ != nullptr || inputs_.request(side, {changed.key, changed.hash});
+        if (ranged_ != nullptr) co_await request_ranges(changed, side);
+      }
       co_await inputs_.load(side, pause());
     }
     for (const ChangedGroup& changed : gathered_) co_await apply_changes(changed);
@@ -206,17 +209,34 @@ class WeightedJoinOperator final : public OrderedJoin {
     gathered_key_bytes_ = 0;
   }
 
+  // Asks for the rows of one side that apply_changes() will pair with the changes of the other.
+  Steps request_ranges(const ChangedGroup& changed, size_t side) {
+    const Group group(changed.key, changed.hash);
+    for (uint64_t i = changed.begin; i < changed.end; ++i) {
+      const Change change = change_at(i);
+      if (change.weight == 0) break;
+      if (side_of_row(change.row) != side && !take_limit(change))
+        inputs_.request_range(group, ranged_->kept(change.row));
+      if (inputs_.has_many_requests(side)) co_await inputs_.load(side, pause());
+      co_await pause();
+    }
+    for (size_t i = 0; i < limits_.size(); ++i)
+      if (limits_[i].weight != 0) inputs_.request_range(group, limits_[i].row, replaced_limit(i));
+    limits_[0].weight = limits_[1].weight = 0;
+  }
+
   // R11: the rows that were found are first taken back to what they were before the epoch.
   Steps apply_changes(const ChangedGroup& changed) {
     const Group group(changed.key, changed.hash);
     for (const size_t side : {kLeftSide, kRightSide})
-      has_group_.at(side) = changed.has_changes.at(side) && inputs_.has(side, group);
+      has_group_.at(side) = changed.has_changes.at(side) &&
+                            (ranged_ != nullptr ? changed.has_new_rows.at(side) : inputs_.has(side, group));
     const bool takes_back = changed.has_changes[kLeftSide] && changed.has_changes[kRightSide] &&
                             changed.has_new_rows != std::array{false, false} && !broken(Variant::kJoinFindsNewRows);
     for (uint64_t i = changed.begin; takes_back && i < changed.end; ++i) {
       const Change change = change_at(i);
       if (change.weight != 0 && changed.has_new_rows.at(side_of_row(change.row)))
-        keep(group, change.row, -change.weight);
+        keep(group, ranged_ != nullptr ? ranged_->kept(change.row) : change.row, -change.weight);
       co_await pause();
     }
     uint64_t inserted_limit = changed.end;
@@ -226,8 +246,7 @@ class WeightedJoinOperator final : public OrderedJoin {
     for (uint64_t i = changed.begin; i < changed.end; ++i) {
       const Change change = change_at(i);
       if (change.weight == 0) break;
-      if (KeptChange& limit = limits_[change.weight < 0 ? 0 : 1]; limit.weight == 0 && is_unused(change.row)) {
-        limit = {std::string(ranged_.value().kept(change.row)), change.weight};
+      if (take_limit(change)) {
         if (change.weight > 0) inserted_limit = i;
       } else if (comes_first(change)) {
         co_await apply(group, change.row, change.weight);
@@ -244,44 +263,53 @@ class WeightedJoinOperator final : public OrderedJoin {
     if (spec_.marks_matches()) co_await emit_differences();
   }
 
-  // An unstored input needs its own change only if the key is cached.
+  // An unstored input needs its own change only if the key is cached. With a range, the count of a row that was not
+  // found is wrong, but no change of this group matches that row.
   void keep(const Group& group, std::string_view row, int64_t weight) {
     const size_t side = side_of_row(row);
     if (inputs_.stores(side)) return add_row(group, row, weight);
-    if (has_group_.at(side) && inputs_.add_cached(group, row, weight) < 0) fail_negative_count(typed_part(row));
+    if (has_group_.at(side) && inputs_.add_cached(group, row, weight) < 0 && ranged_ == nullptr)
+      fail_negative_count(typed_part(row));
   }
 
-  bool is_unused(std::string_view row) const {
-    return spec_.range && spec_.range->unused_side == (row.starts_with(kLeftRow) ? kLeftSide : kRightSide);
+  // Returns true if it has put the change into limits_.
+  bool take_limit(const Change& change) {
+    KeptChange& limit = limits_[change.weight < 0 ? 0 : 1];
+    if (limit.weight != 0 || !spec_.range || spec_.range->unused_side != side_of_row(change.row)) return false;
+    limit = {std::string(ranged_->kept(change.row)), change.weight};
+    return true;
+  }
+
+  // Returns the other limit if one takes the place of the other, or else an empty text.
+  std::string_view replaced_limit(size_t limit) const {
+    return limits_[0].weight + limits_[1].weight == 0 ? std::string_view(limits_.at(1 - limit).row) : "";
   }
 
   // The other side does not change between the two, so the pairs that both would emit alike cancel each other.
   Steps move_limit(Group group) {
-    const bool replaces = limits_[0].weight + limits_[1].weight == 0;
-    for (size_t i = 0; i < limits_.size(); ++i) {
-      const std::string_view other = replaces ? std::string_view(limits_[1 - i].row) : "";
-      if (limits_[i].weight != 0) co_await apply_in_range(group, limits_[i].row, limits_[i].weight, other);
-    }
+    for (size_t i = 0; i < limits_.size(); ++i)
+      if (limits_[i].weight != 0) co_await apply_in_range(group, limits_[i].row, limits_[i].weight, replaced_limit(i));
     limits_[0].weight = limits_[1].weight = 0;
   }
 
   Steps apply(Group group, std::string_view row, int64_t weight) {
     RS_CHECK(row.size() >= (spec_.within_micros ? kTimedBytes : 1), "a row begins with its side and its time");
-    return ranged_ ? apply_in_range(group, kept_.assign(ranged_->kept(row)), weight, "")
-                   : apply_to_all(group, row, weight);
+    return ranged_ != nullptr ? apply_in_range(group, kept_.assign(ranged_->kept(row)), weight, "")
+                              : apply_to_all(group, row, weight);
   }
 
   // It leaves out the rows that certainly match both `kept` and `other`, unless that is empty.
   Steps apply_in_range(Group group, std::string_view kept, int64_t weight, std::string_view other) {
-    const RangeSearch search = ranged_.value().search_for(kept, other);
+    const RangeSearch search = ranged_->search_for(kept, other);
     const std::string_view row = search.place.rest;
     const bool is_left = row[0] == kLeftRow;
-    add_row(group, kept, weight);
-    for (in_range_.seek(group, search); in_range_.is_valid(); in_range_.next()) {
-      if (in_range_.match() != RangeMatch::kNever) {
-        const std::string_view own = typed_part(row), found = typed_part(in_range_.rest());
-        emit_pair({is_left ? own : found, is_left ? found : own}, copies_of_pair(weight, in_range_.count()),
-                  in_range_.match() == RangeMatch::kCertain ? spec_.range.value().unused_side : std::nullopt);
+    RangeCursor& matches = in_range_.at(1 - side_of_row(row));
+    keep(group, kept, weight);
+    for (matches.seek(group, search); matches.is_valid(); matches.next()) {
+      if (matches.match() != RangeMatch::kNever) {
+        const std::string_view own = typed_part(row), found = typed_part(matches.rest());
+        emit_pair({is_left ? own : found, is_left ? found : own}, copies_of_pair(weight, matches.count()),
+                  matches.match() == RangeMatch::kCertain ? spec_.range.value().unused_side : std::nullopt);
       }
       co_await pause();
     }
@@ -339,8 +367,8 @@ class WeightedJoinOperator final : public OrderedJoin {
   JoinInputs inputs_;
   std::array<Cursor, 2> matches_;  // By the side that they read.
   Cursor expiring_;
-  std::optional<RangedRows> ranged_;
-  RangeCursor in_range_;
+  RangedRows* const ranged_;             // It is null without a range.
+  std::array<RangeCursor, 2> in_range_;  // By the side that they read.
   // The first deletion and the first insertion of the unused side. They follow all other deletions of the group, and
   // precede its other insertions.
   std::array<KeptChange, 2> limits_;

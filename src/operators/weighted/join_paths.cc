@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "engine/task/line_limit.h"
 #include "format/data_type.h"
+#include "operators/join/later_range.h"
 #include "operators/planning/symbolic_run.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/stored_results.h"
@@ -31,7 +32,15 @@ struct TracedValue {
            std::ranges::equal(functions, other.functions, {}, bytes, bytes);
   }
 };
-using TracedValues = std::vector<TracedValue>;
+
+// What a step seeks: the values of a key, followed by the two bounds of a range if there is one.
+struct TracedValues {
+  std::vector<TracedValue> all;
+  bool has_bounds = false;
+
+  size_t keys() const { return all.size() - (has_bounds ? 2 : 0); }
+  bool operator==(const TracedValues&) const = default;
+};
 
 rows::Expression with_column(rows::Expression function, rows::Slot slot) {
   for (rows::Node& node : function.nodes)
@@ -87,7 +96,7 @@ bool only_converts(const rows::Step& step) {
 }
 
 // A wrong answer costs only memory or time, because the index compares the two keys of each row.
-bool has_columns_of(const IndexKey& key, const std::string& key_types) {
+bool has_columns_of(const IndexValues& key, const std::string& key_types) {
   const std::vector<DataType> columns = parse_schema(key_types).value_or(DataType()).children;
   const auto reads_column = [&key](rows::Slot slot, const DataType& column) {
     rows::Program program = key.program;
@@ -99,9 +108,8 @@ bool has_columns_of(const IndexKey& key, const std::string& key_types) {
   return std::ranges::all_of(key.program.steps, only_converts) && std::ranges::equal(key.slots, columns, reads_column);
 }
 
-// Every row that reaches the join has passed all steps that remain, so the key does not fail for such a row.
-std::optional<IndexKey> index_key_of(const rows::Program& program, const TracedValues& values, const TaskSpec& table) {
-  IndexKey key{program, {}};
+std::optional<IndexValues> index_values_of(const rows::Program& program, std::span<const TracedValue> values) {
+  IndexValues key{program, {}};
   for (const TracedValue& value : values) {
     TracedValue place = traced_back(program, value, true);
     if (!place.cells.empty()) return std::nullopt;
@@ -122,16 +130,49 @@ std::optional<IndexKey> index_key_of(const rows::Program& program, const TracedV
   if (!reads_row || !rows::check_program(key.program, key.slots).ok()) return std::nullopt;
   const SymbolicRun run(key.program, {});
   for (const rows::Slot slot : key.slots) key.id = mixed_hashes(key.id, run.value(slot));
-  key.is_primary = has_columns_of(key, options_of<UpsertsToWeights>(*table.fold)->key_types);
   return key;
 }
 
-// The other joins keep their rows in another order, or forget some.
-const JoinSpec* equality_join_of(const TaskSpec& task) {
+// Every row that reaches the join has passed all steps that remain, so the key does not fail for such a row. A primary
+// key leads to one row, which needs no order.
+std::optional<IndexKey> index_key_of(const rows::Program& program, const TracedValues& values, const TaskSpec& table) {
+  const std::span<const TracedValue> all(values.all);
+  IndexKey index;
+  if (values.keys() > 0) {
+    index.key = index_values_of(program, all.first(values.keys()));
+    if (!index.key) return std::nullopt;
+    index.is_primary = has_columns_of(*index.key, options_of<UpsertsToWeights>(*table.fold)->key_types);
+  }
+  if (!values.has_bounds || index.is_primary) return index;
+  index.bounds = index_values_of(program, all.subspan(values.keys()));
+  return index.bounds ? std::optional(std::move(index)) : std::nullopt;
+}
+
+// SQL gives the key 1 to a join without an equality.
+bool is_constant(const rows::Program& program, rows::Slot slot) {
+  return std::ranges::any_of(program.steps, [slot = traced_back(program, {slot}).slot](const rows::Step& step) {
+    const auto* const compute = std::get_if<rows::Compute>(&step);
+    return compute != nullptr && compute->slot == slot && rows::slots_read(step).empty();
+  });
+}
+
+// A verb that is no row program counts as one.
+size_t count_conditions(const OperatorSpecPtr& verb) {
+  const rows::Program* const program = verb->row_input().program;
+  if (program == nullptr) return 1;
+  size_t conditions = 0;
+  for (const rows::Step& step : program->steps)
+    if (const auto* const filter = std::get_if<rows::Filter>(&step))
+      conditions += joins::conjuncts_of(filter->condition).size();
+  return conditions;
+}
+
+// The other joins keep their rows in the order of time, or forget some.
+const JoinSpec* plain_join_of(const TaskSpec& task) {
   const auto* const verb = dynamic_cast<const JoinVerb*>(task.fold.get());
   if (verb == nullptr) return nullptr;
   const JoinSpec& spec = verb->spec;
-  const bool is_plain = !spec.is_timed() && spec.as_of == AsOf::kNo && !spec.range && !spec.has_flag;
+  const bool is_plain = !spec.is_timed() && spec.as_of == AsOf::kNo && (spec.range || !spec.has_flag);
   return spec.has_weights && is_plain && spec.expiry_micros == 0 ? &spec : nullptr;
 }
 
@@ -144,22 +185,23 @@ class PathPlanner {
 
   std::unique_ptr<const JoinPath> by_key(const TaskSpec& join, size_t side) const {
     const std::optional<Input> input = input_of(join, side);
-    return input ? by_values(*input, keys_of(*input)) : nullptr;
+    if (!input) return nullptr;
+    const std::optional<JoinRange>& range = plain_join_of(join)->range;
+    const std::optional<TracedValues> values = range ? with_bounds(*input, range->sides.at(side)) : keys_of(*input);
+    return values ? by_values(*input, *values) : nullptr;
   }
 
-  // True if a filter has selected among the rows, or among those of which an earlier join has made them.
+  // True if a filter has selected among the rows, or among those of which an earlier join has made them. The
+  // comparisons of a range belong to its join.
   bool is_filtered(const TaskSpec& join, size_t side) const {
     const std::optional<Input> input = input_of(join, side);
     if (!input) return false;
     const TaskSpec& sender = graph_.tasks[input->sender.value];
-    const auto has_filter = [](const OperatorSpecPtr& verb) {
-      const auto is_filter = [](const rows::Step& step) { return std::holds_alternative<rows::Filter>(step); };
-      const rows::Program* const program = verb->row_input().program;
-      return program == nullptr || std::ranges::any_of(program->steps, is_filter);
-    };
-    if (has_filter(input->output->combine)) return true;
-    if (std::ranges::any_of(operators_of(sender, 0, input->output->fork), has_filter)) return true;
-    return input->sender.value < facts_.size() && facts_[input->sender.value].is_filtered;
+    const ResultFacts facts = input->sender.value < facts_.size() ? facts_[input->sender.value] : ResultFacts();
+    size_t conditions = count_conditions(input->output->combine);
+    for (const OperatorSpecPtr& verb : operators_of(sender, 0, input->output->fork))
+      conditions += count_conditions(verb);
+    return facts.is_filtered || conditions > facts.comparisons;
   }
 
   // True if each step of the path goes by a primary key. The path may be null.
@@ -176,6 +218,7 @@ class PathPlanner {
     // A fill needs the rows that a join has not stored, and it can compute those of a left join only from its inputs.
     bool can_fill = false;
     bool is_filtered = false;
+    size_t comparisons = 0;  // Of its range.
   };
   struct Input {
     TaskId sender;
@@ -200,8 +243,22 @@ class PathPlanner {
 
   static TracedValues keys_of(const Input& input) {
     TracedValues keys;
-    for (const rows::Slot slot : input.spec->keys) keys.push_back({slot});
+    for (const rows::Slot slot : input.spec->keys) keys.all.push_back({slot});
     return keys;
+  }
+
+  // Returns nothing if a bound is computed from several columns.
+  static std::optional<TracedValues> with_bounds(const Input& input, const JoinRange::Side& range) {
+    TracedValues values = keys_of(input);
+    if (values.all.size() == 1 && is_constant(input.spec->program, values.all[0].slot)) values.all.clear();
+    values.has_bounds = true;
+    for (const rows::Slot slot : range.slots()) {
+      TracedValue& bound = values.all.emplace_back(traced_back(range.program, {slot}));
+      if (bound.slot != rows::kLineSlot || bound.cells.empty()) return std::nullopt;
+      bound.slot = input.spec->carried.at(bound.cells.back());
+      bound.cells.pop_back();
+    }
+    return values;
   }
 
   bool is_table(const TaskSpec& task) const {
@@ -212,7 +269,7 @@ class PathPlanner {
 
   // An inner join with an aggregate counts as a filter, because SQL writes a semi join in that way.
   ResultFacts facts_of_result(const TaskSpec& task) const {
-    const JoinSpec* const join = equality_join_of(task);
+    const JoinSpec* const join = plain_join_of(task);
     const auto can_send = [this](ChannelId channel) {
       const TaskId sender = graph_.channels[channel.value].from;
       return stored_result_of(sender_of(channel)) != StoredResult::kNone ||
@@ -227,13 +284,17 @@ class PathPlanner {
     facts.is_filtered =
         is_filtered(task, kLeftSide) ||
         (!join->marks_matches() && (is_filtered(task, kRightSide) || std::ranges::any_of(task.in, is_aggregate)));
+    if (!join->range) return facts;
+    facts.is_filtered |= join->range->unused_side.has_value();
+    facts.comparisons = join->range->sides[kLeftSide].lower && join->range->sides[kLeftSide].upper ? 2 : 1;
     return facts;
   }
 
   // The values are in the program of the input's combiner.
   std::unique_ptr<const JoinPath> by_values(const Input& input, TracedValues values) const {
     const TaskSpec& sender = graph_.tasks[input.sender.value];
-    if (++visits_ > kMostVisits || sender.circuit != circuit_ || values.empty() || !facts_[input.sender.value].can_fill)
+    if (++visits_ > kMostVisits || sender.circuit != circuit_ || values.all.empty() ||
+        !facts_[input.sender.value].can_fill)
       return nullptr;
     JoinPath path{input.sender, operators_of(sender, 0, input.output->fork), input.output->combine};
     const auto writes_lines = [](const OperatorSpecPtr& verb) { return facts_of(verb).line != rows::kLineSlot; };
@@ -242,29 +303,30 @@ class PathPlanner {
     for (auto verb = path.operators.end(); verb != first_writer;) {
       const std::optional<rows::Slot> line = facts_of(*--verb).line;
       if (!line || !trace_to_line(*program, &values)) return nullptr;
-      for (TracedValue& value : values) value.slot = *line;
+      for (TracedValue& value : values.all) value.slot = *line;
       program = (*verb)->row_input().program;
     }
     path.first_reader = (path.operators.empty() ? path.combiner : path.operators[0])->row_input();
     path.operators.push_back(line_limit(graph_.max_line_bytes));
     if (is_table(sender)) path.index = index_key_of(*program, values, sender);
-    const bool is_found = path.index || (equality_join_of(sender) != nullptr && trace_to_line(*program, &values) &&
+    const bool is_found = path.index || (plain_join_of(sender) != nullptr && trace_to_line(*program, &values) &&
                                          pass_join(sender, values, &path));
     return is_found ? std::make_unique<const JoinPath>(std::move(path)) : nullptr;
   }
 
   static bool trace_to_line(const rows::Program& program, TracedValues* values) {
-    for (TracedValue& value : *values) {
+    for (TracedValue& value : values->all) {
       value = traced_back(program, std::move(value));
       if (value.slot != rows::kLineSlot || value.cells.empty()) return false;
     }
     return true;
   }
 
-  // Returns where one side has a cell of the join's lines. In an inner join, a key stands for that of the other side.
-  // A function such as coalesce() could give a key to the nulls of a left join, which no right row has.
+  // Returns where one side has a cell of the join's lines. In an inner join, a key stands for that of the other side,
+  // but a bound does not, because equal keys may have other types. A function such as coalesce() could give a key to
+  // the nulls of a left join, which no right row has.
   static std::optional<TracedValue> value_on_side(const std::array<Input, 2>& inputs, size_t side, bool is_inner,
-                                                  TracedValue value) {
+                                                  bool is_key, TracedValue value) {
     const size_t left_cells = std::max<size_t>(inputs[kLeftSide].spec->carried.size(), 1);
     const size_t own_side = value.cells.back() < left_cells ? kLeftSide : kRightSide;
     const size_t cell = value.cells.back() - (own_side == kLeftSide ? 0 : left_cells);
@@ -274,23 +336,25 @@ class PathPlanner {
     value.cells.pop_back();
     value.slot = own.carried[cell];
     const TracedValue origin = traced_back(own.program, value);
-    for (size_t key = 0; key < own.keys.size() && (is_inner || own_side == side); ++key)
+    for (size_t key = 0; is_key && key < own.keys.size() && (is_inner || own_side == side); ++key)
       if (traced_back(own.program, {own.keys[key]}) == origin) return TracedValue{inputs.at(side).spec->keys.at(key)};
     return own_side == side ? std::optional(value) : std::nullopt;
   }
 
-  // The values are cells of the join's lines.
+  // The values are cells of the join's lines. With an unused side, those lines depend on how a pair was found.
   bool pass_join(const TaskSpec& join, const TracedValues& values, JoinPath* path) const {
     const std::optional<Input> left = input_of(join, kLeftSide), right = input_of(join, kRightSide);
-    if (!left || !right) return false;
+    const JoinSpec& spec = *plain_join_of(join);
+    if (!left || !right || (spec.range && spec.range->unused_side)) return false;
     const std::array inputs = {*left, *right};
-    const bool is_inner = equality_join_of(join)->type == JoinType::kInner;
+    const bool is_inner = spec.type == JoinType::kInner;
     for (path->side = kLeftSide; path->side <= kRightSide; ++path->side) {
-      TracedValues on_side;
-      for (const TracedValue& value : values)
-        if (auto found = value_on_side(inputs, path->side, is_inner, value)) on_side.push_back(*std::move(found));
-      if (on_side.size() < values.size()) continue;
-      if (on_side == keys_of(inputs.at(path->side))) return true;
+      TracedValues on_side{{}, values.has_bounds};
+      for (size_t i = 0; i < values.all.size(); ++i)
+        if (auto found = value_on_side(inputs, path->side, is_inner, i < values.keys(), values.all[i]))
+          on_side.all.push_back(*std::move(found));
+      if (on_side.all.size() < values.all.size()) continue;
+      if (!spec.range && on_side == keys_of(inputs.at(path->side))) return true;
       path->to_side = by_values(inputs.at(path->side), std::move(on_side));
       if (path->to_side != nullptr) return true;
     }
@@ -305,7 +369,7 @@ class PathPlanner {
 
 // A left join must know at once whether a key has any right row, however many there are.
 bool may_be_unstored(const TaskSpec& task, size_t side) {
-  const JoinSpec* const spec = equality_join_of(task);
+  const JoinSpec* const spec = plain_join_of(task);
   return spec != nullptr && task.circuit && !(spec->marks_matches() && side == kRightSide);
 }
 }  // namespace

@@ -11,19 +11,26 @@
 #include "rows/program/program.h"
 
 namespace rs::weighted {
-// Computes the key of an index from a row of a table. It selects no rows, so joins with different filters share it.
-struct IndexKey {
+// Computes values from a row of a table. It selects no rows, so joins with different filters share their indexes.
+struct IndexValues {
   rows::Program program;
   std::vector<rows::Slot> slots;
-  uint64_t id = 0;          // It is the same for all that compute the same key.
-  bool is_primary = false;  // It has the columns of the table's primary key, in their order.
+  uint64_t id = 0;  // It is the same for all that compute the same values.
+};
+
+// What an index has of each row. Only an index with bounds may lack a key.
+struct IndexKey {
+  std::optional<IndexValues> key = {};
+  std::optional<IndexValues> bounds = {};  // The lower and the upper one. They order the rows of each key.
+  bool is_primary = false;                 // The key has the columns of the table's primary key, in their order.
 };
 
 // The way from some values of an input's rows to the rows that have them.
 //
 // In `(a JOIN b ON a.k = b.k) JOIN c ON a.v = c.v`, the sender of the left input is the first join. The path begins on
 // its left side, and `to_side` leads there through the index of a.v. With `a.k = c.v`, there would be no `to_side`,
-// because the first join finds its rows by that key anyway.
+// because the first join finds its rows by that key anyway. A path to the input of a join with a range always ends at
+// an index.
 struct JoinPath {
   TaskId sender;  // A table or a join.
   // These turn the sender's lines into entries of the input.

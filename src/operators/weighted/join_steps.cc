@@ -46,14 +46,38 @@ class EntryMaker final : private Emitter {
 // Reads rows of a table through one of its indexes.
 class TableStep final : public JoinStep {
  public:
-  TableStep(const JoinPath& path, SharedTable* table)
+  TableStep(const JoinPath& path, SharedTable* table, Scratch* scratch)
       : table_(*table),
         index_(table->index(path.index.value())),
         cursor_(&index_.entries()),
+        in_range_(&index_.entries()),
+        found_(scratch),
         batch_(table->layout(), std::array{table->emits_vectors() ? path.first_reader : RowInput()}),
         maker_(path) {}
 
-  Steps find(Keys keys, Pause pause, const Receive& receive) override {
+  Steps find(Probes probes, Pause pause, const Receive& receive) override {
+    finds_once_ = !probes.ranges.empty();
+    return index_.key().bounds ? find_in_ranges(probes, pause, receive) : find_by_keys(probes.keys, pause, receive);
+  }
+  void forget() override { found_.clear(); }
+
+ private:
+  Steps find_in_ranges(Probes probes, Pause pause, const Receive& receive) {
+    const StateStore::Key only_key(TableIndex::kOnlyKey);
+    for (size_t i = 0; i < probes.keys.size(); ++i) {
+      RangeSearch search = probes.ranges[i];
+      search.tag = TableIndex::kTag;
+      for (in_range_.seek(index_.key().key ? probes.keys[i] : only_key, search); in_range_.is_valid();
+           in_range_.next()) {
+        if (in_range_.match() != RangeMatch::kNever) note_primary_key(in_range_.rest());
+        if (primary_bytes_.size() >= kJoinStepBytes) co_await read_rows(pause, receive);
+        co_await pause;
+      }
+    }
+    co_await read_rows(pause, receive);
+  }
+
+  Steps find_by_keys(std::span<const StateStore::Key> keys, Pause pause, const Receive& receive) {
     for (size_t i = 0, prefetched = 0; i < keys.size(); ++i) {
       if (index_.put_implied_key(keys[i].bytes, &implied_)) note_primary_key(implied_);
       if (index_.entries().groups() == 0) continue;
@@ -66,8 +90,11 @@ class TableStep final : public JoinStep {
     co_await read_rows(pause, receive);
   }
 
- private:
-  void note_primary_key(std::string_view key) { put_string(&primary_bytes_, key); }
+  void note_primary_key(std::string_view key) {
+    if (finds_once_ && found_.get(key)) return;
+    if (finds_once_) found_.put(key, "");
+    put_string(&primary_bytes_, key);
+  }
 
   Steps read_rows(Pause pause, const Receive& receive) {
     primary_keys_.clear();
@@ -87,11 +114,15 @@ class TableStep final : public JoinStep {
     }
     primary_bytes_.clear();
     pause.fail(table_.make_room());
+    pause.fail(found_.make_room());
   }
 
   SharedTable& table_;
   TableIndex& index_;
   OrderedStore::Cursor cursor_;
+  RangeCursor in_range_;
+  StateStore found_;  // The primary keys that ranges have led to.
+  bool finds_once_ = false;
   TableBatch batch_;
   EntryMaker maker_;
   std::string implied_, primary_bytes_;
@@ -103,7 +134,8 @@ class KeyStep final : public JoinStep {
  public:
   KeyStep(JoinInputs* join, size_t side) : join_(*join), side_(side), cursor_(&join->rows(side)) {}
 
-  Steps find(Keys keys, Pause pause, const Receive& receive) override {
+  Steps find(Probes probes, Pause pause, const Receive& receive) override {
+    const std::span<const StateStore::Key> keys = probes.keys;
     join_.begin_reading();
     for (const StateStore::Key& key : keys) join_.request(side_, key);
     co_await join_.load(side_, pause);
@@ -142,18 +174,40 @@ class MatchStep final : public JoinStep {
         keeps_unmatched_(join->spec().marks_matches() && path.side == kLeftSide),
         right_nulls_(join->spec().right_values - 1, '\t'),
         cursor_(&join->rows(other_side_)),
+        in_range_(&join->rows(other_side_)),
         maker_(path) {}
 
-  Steps find(Keys keys, Pause pause, const Receive& receive) override {
-    const Receive pair_rows = [&](std::string_view entries) { return match(entries, pause, receive); };
-    co_await first_->find(keys, pause, pair_rows);
+  Steps find(Probes probes, Pause pause, const Receive& receive) override {
+    const Receive pair_rows = [&](std::string_view entries) {
+      rows_.clear();
+      while (!entries.empty()) rows_.push_back(take_entry(&entries));
+      return join_.ranged() != nullptr ? match_ranges(pause, receive) : match_keys(pause, receive);
+    };
+    co_await first_->find(probes, pause, pair_rows);
     co_await pass_on(pause, receive);
   }
+  void forget() override { first_->forget(); }
 
  private:
-  Steps match(std::string_view entries, Pause pause, const Receive& receive) {
-    rows_.clear();
-    while (!entries.empty()) rows_.push_back(take_entry(&entries));
+  Steps match_ranges(Pause pause, const Receive& receive) {
+    RangedRows& ranged = *join_.ranged();
+    join_.begin_reading();
+    for (const Change& row : rows_) join_.request_range(row.group, ranged.kept(row.row));
+    co_await join_.load(other_side_, pause);
+    for (const Change& row : rows_) {
+      kept_.assign(ranged.kept(row.row));
+      for (in_range_.seek(row.group, ranged.search_for(kept_, "")); in_range_.is_valid(); in_range_.next()) {
+        if (in_range_.match() != RangeMatch::kNever)
+          add_line(row.row.substr(1), in_range_.rest().substr(1), row.weight * in_range_.count());
+        if (lines_.size() >= kJoinStepBytes) co_await pass_on(pause, receive);
+        co_await pause;
+      }
+    }
+    join_.end_reading();
+    pause.fail(join_.rows(other_side_).make_room());
+  }
+
+  Steps match_keys(Pause pause, const Receive& receive) {
     join_.begin_reading();
     for (const Change& row : rows_)
       if (!row.group.bytes.empty()) join_.request(other_side_, row.group);
@@ -177,7 +231,7 @@ class MatchStep final : public JoinStep {
   void add_line(std::string_view own, std::string_view other, int64_t weight) {
     if (other_side_ == kLeftSide) std::swap(own, other);
     lines_.append(own).append(1, '\t').append(other);
-    put_weighted_line("\t", weight, &lines_);
+    put_weighted_line(join_.spec().has_flag ? "\tb:1\t" : "\t", weight, &lines_);
   }
 
   Steps pass_on(Pause pause, const Receive& receive) {
@@ -196,17 +250,19 @@ class MatchStep final : public JoinStep {
   const bool keeps_unmatched_;
   const std::string right_nulls_;
   OrderedStore::Cursor cursor_;
+  RangeCursor in_range_;
   EntryMaker maker_;
   std::vector<Change> rows_;
-  std::string lines_;
+  std::string lines_, kept_;
 };
 }  // namespace
 
-std::unique_ptr<JoinStep> make_step(const JoinPath& path, const CircuitPlace& circuit) {
+std::unique_ptr<JoinStep> make_step(const JoinPath& path, const CircuitPlace& circuit, Scratch* scratch) {
   StatefulOperator* const sender = circuit.earlier_member(path.sender);
-  if (path.index) return std::make_unique<TableStep>(path, &shared_table_of(sender));
+  if (path.index) return std::make_unique<TableStep>(path, &shared_table_of(sender), scratch);
   JoinInputs* const join = &inputs_of_join(sender);
   return std::make_unique<MatchStep>(
-      path, join, path.to_side ? make_step(*path.to_side, circuit) : std::make_unique<KeyStep>(join, path.side));
+      path, join,
+      path.to_side ? make_step(*path.to_side, circuit, scratch) : std::make_unique<KeyStep>(join, path.side));
 }
 }  // namespace rs::weighted

@@ -101,6 +101,8 @@ void put_range_place(const joins::RangeBound& lower, const joins::RangeBound& up
   if (length_class > kSingleValue) put_bound_key(upper, out);
 }
 
+void put_failed_place(std::string* out) { put_range_place({BoundKind::kUnordered}, {BoundKind::kUnordered}, out); }
+
 RangePlace read_range_place(std::string_view bytes) {
   RS_CHECK(bytes.size() >= 2, "a place has a kind and a class");
   RangePlace place{static_cast<BoundKind>(bytes[0]), static_cast<uint8_t>(bytes[1])};

@@ -21,8 +21,9 @@ struct RangePlace {
   std::string_view lower = {}, upper = {};  // Their bytes have the order of the bounds.
   std::string_view rest = {};               // What follows the place.
 };
-// A bound that could not be computed must be kUnordered.
 void put_range_place(const joins::RangeBound& lower, const joins::RangeBound& upper, std::string* out);
+// A row whose bounds fail is paired with every row, so that the filter reports the same errors as without a range.
+void put_failed_place(std::string* out);
 RangePlace read_range_place(std::string_view bytes);
 
 struct RangeSearch {

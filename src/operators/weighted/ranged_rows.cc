@@ -13,15 +13,13 @@ RangedRows::RangedRows(const JoinRange& range)
     : range_(range),
       runners_{rows::Runner(range.sides[kLeftSide].program), rows::Runner(range.sides[kRightSide].program)} {}
 
-// A row whose bounds fail is paired with every row, so that the filter reports the same errors as without a range.
 std::string_view RangedRows::kept(std::string_view row) {
   if (!has_side(row)) return row;
   kept_.assign(1, row[0]);
   line_.assign(row.substr(1)).push_back('\n');
   rows::Runner& runner = runners_[side_of_row(row)];
   RS_CHECK(runner.add(line_, *this).ok() && runner.flush(*this).ok(), "only its receiver makes a runner fail");
-  constexpr joins::RangeBound kFailed = {joins::RangeBound::Kind::kUnordered};
-  if (kept_.size() == 1) put_range_place(kFailed, kFailed, &kept_);
+  if (kept_.size() == 1) put_failed_place(&kept_);
   return kept_.append(row);
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "operators/weighted/range_cursor.h"
 #include "rows/program/lookup_table.h"
 
 namespace rs::weighted {
@@ -34,45 +35,69 @@ bool put_primary_key(std::string_view key, std::string* primary_key) {
 }
 }  // namespace
 
-TableIndex::TableIndex(IndexKey key, Scratch* scratch)
-    : key_(std::move(key)), runner_(key_.program), entries_(scratch), exceptions_(scratch) {}
+TableIndex::TableIndex(IndexKey key, Scratch* scratch) : key_(std::move(key)), entries_(scratch), exceptions_(scratch) {
+  if (key_.key) key_runner_.emplace(key_.key->program);
+  if (key_.bounds) bounds_runner_.emplace(key_.bounds->program);
+}
 
 Status TableIndex::compute_keys(const Batch& lines, const TableBatch& batch) {
   batch_ = &batch;
-  key_places_.resize(batch.size());
-  runner_.read_from(lines.typed);
-  RS_RETURN_IF_ERROR(runner_.add(lines.text, *this));
-  return runner_.flush(*this);
-}
-
-Status TableIndex::take(const rows::RowBatch& batch) {
-  for (const uint32_t row : batch.rows) {
-    const size_t begin = key_bytes_.size();
-    const auto put_value = [&](rows::Slot slot) { return rows::put_lookup_key(batch.slots[slot][row], &key_bytes_); };
-    if (std::ranges::all_of(key_.slots, put_value))
-      key_places_[batch_->number_of(batch.slots[rows::kLineSlot][row].data)] = {begin, key_bytes_.size() - begin};
+  computed_.resize(batch.size());
+  for (std::optional<rows::Runner>* const runner : {&key_runner_, &bounds_runner_}) {
+    if (!*runner) continue;
+    takes_bounds_ = runner == &bounds_runner_;
+    (*runner)->read_from(lines.typed);
+    RS_RETURN_IF_ERROR((*runner)->add(lines.text, *this));
+    RS_RETURN_IF_ERROR((*runner)->flush(*this));
   }
   return Ok();
 }
 
-// An update that keeps the key changes nothing.
+Status TableIndex::take(const rows::RowBatch& batch) {
+  const std::vector<rows::Slot>& slots = (takes_bounds_ ? key_.bounds : key_.key).value().slots;
+  for (const uint32_t row : batch.rows) {
+    const size_t begin = computed_bytes_.size();
+    const auto put_value = [&](rows::Slot slot) {
+      return rows::put_lookup_key(batch.slots[slot][row], &computed_bytes_);
+    };
+    if (takes_bounds_)
+      put_range_place(joins::bound_of(batch.slots[slots[0]][row]), joins::bound_of(batch.slots[slots[1]][row]),
+                      &computed_bytes_);
+    else if (!std::ranges::all_of(slots, put_value))
+      continue;
+    Computed& computed = computed_[batch_->number_of(batch.slots[rows::kLineSlot][row].data)];
+    (takes_bounds_ ? computed.place : computed.key) = {begin, computed_bytes_.size() - begin};
+  }
+  return Ok();
+}
+
+// The result is valid until the next call.
+std::string_view TableIndex::entry_of(size_t row, std::string_view primary_key) {
+  if (!key_.bounds) return primary_key;
+  entry_.assign(1, kTag).append(bytes_at(computed_[row].place));
+  if (entry_.size() == 1) put_failed_place(&entry_);
+  return entry_.append(primary_key);
+}
+
+// An update that keeps the key and the bounds changes nothing.
 void TableIndex::apply(std::span<const Change> changes) {
-  for (const auto& [begin, size] : key_places_) keys_.emplace_back(std::string_view(key_bytes_).substr(begin, size));
+  for (const Computed& row : computed_) keys_.emplace_back(key_.key ? bytes_at(row.key) : kOnlyKey);
   for (size_t i = 0, prefetched = 0; i < changes.size(); ++i) {
     const Change& change = changes[i];
     if (i + 1 < changes.size() && change.sign != changes[i + 1].sign && keys_[i].bytes == keys_[i + 1].bytes &&
-        change.primary_key == changes[i + 1].primary_key) {
+        change.primary_key == changes[i + 1].primary_key &&
+        bytes_at(computed_[i].place) == bytes_at(computed_[i + 1].place)) {
       ++i;
       continue;
     }
     if (key_.is_primary && put_primary_key(keys_[i].bytes, &implied_) && implied_ == change.primary_key) continue;
     prefetch_from(i, keys_, entries_, &prefetched);
     if (key_.is_primary) exceptions_.add(change.primary_key, "", change.sign);
-    if (!keys_[i].bytes.empty()) entries_.add(keys_[i], change.primary_key, change.sign);
+    if (!keys_[i].bytes.empty()) entries_.add(keys_[i], entry_of(i, change.primary_key), change.sign);
   }
-  key_places_.clear();
+  computed_.clear();
   keys_.clear();
-  key_bytes_.clear();
+  computed_bytes_.clear();
 }
 
 bool TableIndex::put_implied_key(std::string_view key, std::string* primary_key) {
@@ -87,13 +112,16 @@ Status TableIndex::make_room() {
 
 TableIndex& SharedTable::index(const IndexKey& key) {
   RS_CHECK(!batch_, "all indexes begin with the table");
-  return indexes_.try_emplace(key.id, key, scratch_).first->second;
+  return indexes_.try_emplace({key.key ? key.key->id : 0, key.bounds ? key.bounds->id : 0}, key, scratch_)
+      .first->second;
 }
 
 void SharedTable::note_row(std::string_view primary_key, std::string_view line, int64_t sign) {
   if (!batch_) {
     std::vector<RowInput> readers;
-    for (const auto& [id, index] : indexes_) readers.push_back({&index.key().program, index.key().slots});
+    for (const auto& [id, index] : indexes_)
+      for (const std::optional<IndexValues>* const values : {&index.key().key, &index.key().bounds})
+        if (*values) readers.push_back({&(*values)->program, (*values)->slots});
     batch_.emplace(layout_, readers);
   }
   if (batch_->is_full()) flush();

@@ -17,9 +17,13 @@
 
 namespace rs::weighted {
 // Leads from the key of a join to the primary keys of rows. If the two keys have the same columns, one usually implies
-// the other, and the index holds only the rows for which that is not so.
+// the other, and the index holds only the rows for which that is not so. With bounds, each primary key
+// follows kTag and the place of its row (range_cursor.h).
 class TableIndex final : private rows::RowReceiver {
  public:
+  static constexpr char kTag = 'I';
+  static constexpr std::string_view kOnlyKey = "*";  // All rows of an index without a key have it.
+
   struct Change {
     std::string_view primary_key;
     int64_t sign = 0;  // It is 1 for a row that has entered the table, and -1 for one that has left it.
@@ -39,18 +43,27 @@ class TableIndex final : private rows::RowReceiver {
   Status make_room();
 
  private:
+  // Each is an offset and a size in computed_bytes_. It is empty if its values fail, and so is a null key.
+  struct Computed {
+    std::pair<size_t, size_t> key, place;
+  };
+
+  std::string_view bytes_at(std::pair<size_t, size_t> part) const {
+    return std::string_view(computed_bytes_).substr(part.first, part.second);
+  }
+  std::string_view entry_of(size_t row, std::string_view primary_key);
   Status take(const rows::RowBatch& batch) override;
   Status refuse(std::string_view /*line*/, const Status& /*why*/) override { return Ok(); }
 
   const IndexKey key_;
-  rows::Runner runner_;
+  std::optional<rows::Runner> key_runner_, bounds_runner_;
+  bool takes_bounds_ = false;  // It says which of the two is running.
   OrderedStore entries_;
   OrderedStore exceptions_;  // Its groups are the primary keys that are not implied by the keys of their rows.
   const TableBatch* batch_ = nullptr;
-  // For each row of the batch: the offset and the size of its key in key_bytes_. A null or failing key is empty.
-  std::vector<std::pair<size_t, size_t>> key_places_;
+  std::vector<Computed> computed_;  // For each row of the batch.
   std::vector<StateStore::Key> keys_;
-  std::string key_bytes_, implied_;
+  std::string computed_bytes_, implied_, entry_;
 };
 
 // What the joins of a circuit read of a table.
@@ -77,7 +90,7 @@ class SharedTable {
   const rows::RowLayout& layout_;
   const bool emits_vectors_;
   Scratch* const scratch_;
-  std::map<uint64_t, TableIndex> indexes_;  // By IndexKey::id.
+  std::map<std::pair<uint64_t, uint64_t>, TableIndex> indexes_;  // By the ids of their keys and bounds.
   std::optional<TableBatch> batch_;
   std::vector<TableIndex::Change> changes_;
   rows::Arena primary_keys_;

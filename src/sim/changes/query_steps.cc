@@ -219,16 +219,20 @@ ModelRows joined_with_itself(Input rows, Input) {
 }
 
 enum class ThirdKey { kFirstKey, kLeftValue, kRightValue };
+enum class RangedJoin { kNone, kFirst, kSecond };
 
 // Joins the rows with the other table, and the result with some of the rows again.
-template <bool outer, ThirdKey by>
+template <bool outer, ThirdKey by, RangedJoin ranged = RangedJoin::kNone>
 ModelRows joined_twice(Input rows, Input other) {
   ModelRows result;
   for (const ModelRow& row : rows) {
     for (const ModelRow& pair : joined_on_key<outer, kUnboundedRange>({row}, other)) {
       const ModelCell key = by == ThirdKey::kFirstKey ? row.k : by == ThirdKey::kLeftValue ? row.v : pair.v;
-      for (const ModelRow& third : rows)
+      if (ranged == RangedJoin::kFirst && row.t > pair.t - row.t) continue;
+      for (const ModelRow& third : rows) {
+        if (ranged == RangedJoin::kSecond && !(third.v && *third.v <= row.t && row.t < *third.v + 6)) continue;
         if (key && third.k == key && third.t % 3 != 0) result.push_back({third.v, pair.v, pair.t});
+      }
     }
   }
   return result;
@@ -328,7 +332,12 @@ std::span<const QueryStep> chained_joins() {
       {"THIRD | TASKS join left (OTHER | RIGHT) on k | TASKS join result:NAME on v=k3 | TRIPLES",
        joined_twice<true, kLeftValue>, kGivesWeights | kCostly},
       {"THIRD | TASKS join left (OTHER | RIGHT) on k | TASKS join result:NAME on v2=k3 | TRIPLES",
-       joined_twice<true, kRightValue>, kGivesWeights | kCostly}};
+       joined_twice<true, kRightValue>, kGivesWeights | kCostly},
+      {"THIRD | TASKS join (OTHER | RIGHT) on k | where t <= t2 + 0 | TASKS join result:NAME on v=k3 | TRIPLES",
+       joined_twice<false, kLeftValue, RangedJoin::kFirst>, kCostly},
+      {"THIRD | TASKS join left (OTHER | RIGHT) on k | TASKS join result:NAME on k=k3 | where v3 <= t and t < v3 + 6 | "
+       "TRIPLES",
+       joined_twice<true, kFirstKey, RangedJoin::kSecond>, kGivesWeights | kCostly}};
   return kSteps;
 }
 
