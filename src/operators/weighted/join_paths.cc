@@ -37,6 +37,7 @@ struct TracedValue {
 struct TracedValues {
   std::vector<TracedValue> all;
   bool has_bounds = false;
+  bool is_half_open = false;  // The range has one comparison and no key, so it may have most rows of a table.
 
   size_t keys() const { return all.size() - (has_bounds ? 2 : 0); }
   bool operator==(const TracedValues&) const = default;
@@ -252,6 +253,7 @@ class PathPlanner {
     TracedValues values = keys_of(input);
     if (values.all.size() == 1 && is_constant(input.spec->program, values.all[0].slot)) values.all.clear();
     values.has_bounds = true;
+    values.is_half_open = values.all.empty() && !(range.lower && range.upper);
     for (const rows::Slot slot : range.slots()) {
       TracedValue& bound = values.all.emplace_back(traced_back(range.program, {slot}));
       if (bound.slot != rows::kLineSlot || bound.cells.empty()) return std::nullopt;
@@ -324,14 +326,14 @@ class PathPlanner {
 
   // Returns where one side has a cell of the join's lines. In an inner join, a key stands for that of the other side,
   // but a bound does not, because equal keys may have other types. A function such as coalesce() could give a key to
-  // the nulls of a left join, which no right row has.
+  // the nulls of a left join, which no right row has, and a bound that fails matches those nulls.
   static std::optional<TracedValue> value_on_side(const std::array<Input, 2>& inputs, size_t side, bool is_inner,
                                                   bool is_key, TracedValue value) {
     const size_t left_cells = std::max<size_t>(inputs[kLeftSide].spec->carried.size(), 1);
     const size_t own_side = value.cells.back() < left_cells ? kLeftSide : kRightSide;
     const size_t cell = value.cells.back() - (own_side == kLeftSide ? 0 : left_cells);
     const JoinInputSpec& own = *inputs.at(own_side).spec;
-    const bool may_fill_nulls = !is_inner && own_side == kRightSide && !value.functions.empty();
+    const bool may_fill_nulls = !is_inner && own_side == kRightSide && (!is_key || !value.functions.empty());
     if (cell >= own.carried.size() || may_fill_nulls) return std::nullopt;
     value.cells.pop_back();
     value.slot = own.carried[cell];
@@ -348,8 +350,9 @@ class PathPlanner {
     if (!left || !right || (spec.range && spec.range->unused_side)) return false;
     const std::array inputs = {*left, *right};
     const bool is_inner = spec.type == JoinType::kInner;
+    if (is_inner && values.is_half_open) return false;  // The join may drop nearly all rows that a step would read.
     for (path->side = kLeftSide; path->side <= kRightSide; ++path->side) {
-      TracedValues on_side{{}, values.has_bounds};
+      TracedValues on_side{{}, values.has_bounds, values.is_half_open};
       for (size_t i = 0; i < values.all.size(); ++i)
         if (auto found = value_on_side(inputs, path->side, is_inner, i < values.keys(), values.all[i]))
           on_side.all.push_back(*std::move(found));
