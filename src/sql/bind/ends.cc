@@ -240,6 +240,18 @@ void keep_stored_types(DataType* sampled, DataType* stored) {
   *sampled = *stored;
 }
 
+// A log that has just been rotated may lack the members that an earlier version of the job has found in it.
+void keep_stored_names(const JobSpec& job, Source* source) {
+  if (!source->is_live || !source->has_records || !job.stages.empty()) return;
+  std::vector<std::string> names;
+  for (const DataType& column : source->columns.children) names.push_back(column.name);
+  const std::set<std::string> stored(names.begin(), names.end()), sampled(source->names.begin(), source->names.end());
+  if (std::ranges::includes(sampled, stored)) return;
+  std::ranges::copy_if(source->names, std::back_inserter(names),
+                       [&](const auto& name) { return !stored.contains(name); });
+  source->names = std::move(names);
+}
+
 // The marks come from plan/sample/external_table.cc. The length of a text becomes its precision, which only the catalog
 // of a served job shows.
 void apply_mark(const DataType& mark, DataType* column) {
@@ -263,6 +275,7 @@ void describe_types(const JobSpec& job, const SourceAccess& access, const Rules&
     source->has_cells = table->format == TableFormat::kCsv;
     source->columns = table->sampled_types;
     if (access.sampled_types != nullptr) keep_stored_types(&source->columns, &(*access.sampled_types)[source->job]);
+    keep_stored_names(job, source);
   } else if (job.source.scheme.starts_with("postgres") && rules.has_postgres_dialect) {
     for (DataType& column : source->columns.children)
       if (const DataType* const mark = table->sampled_types.member(column.name)) apply_mark(*mark, &column);
