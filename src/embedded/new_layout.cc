@@ -153,7 +153,7 @@ class LayoutWriter {
   Status write(TaskId task, const Put& put) {
     LogContents nothing;
     RS_ASSIGN_OR_RETURN(log, new_logs_.open(task, move_.writer, &nothing, [] {}));
-    RS_CHECK(nothing.records.empty(), "a layout has a number that no other had");
+    RS_CHECK(nothing.records.empty(), "no other layout has records under this number");
     SectionWriter writer(log.get());
     RS_RETURN_IF_ERROR(put(&writer));
     writer.end();
@@ -193,7 +193,7 @@ TaskId LayoutLogs::in_journal(TaskId task) const {
 Status LayoutLogs::forget_others(Incarnation writer) {
   for (const TaskId task : journal_.tasks()) {
     const bool is_of_task = (task.value & kAddedQuarantineLog) < tasks_ || is_added_quarantine_log(task);
-    if (task.value < sources_ || (layout_of(task) == layout_ && is_of_task)) continue;
+    if (task.value < sources_ || (is_of_layout(task, layout_) && is_of_task)) continue;
     LogContents contents{.may_stay_on_disk = true};
     RS_ASSIGN_OR_RETURN(log, journal_.open(task, writer, &contents, [] {}));
     if (!contents.records.empty()) log->trim(contents.records.back().position + 1);
@@ -202,6 +202,16 @@ Status LayoutLogs::forget_others(Incarnation writer) {
 }
 
 namespace {
+// A change that was cut off may have left logs under the next numbers. They are deleted when the job runs again.
+StatusOr<uint32_t> next_free_layout(const LayoutMove& move, const Journal& journal) {
+  std::vector<TaskId> logs = journal.tasks();
+  std::erase_if(logs, [&move](TaskId log) { return log.value < move.before.sources.size(); });
+  for (uint32_t next = move.layout + 1; next < move.layout + (1U << kLayoutBits); ++next)
+    if (std::ranges::none_of(logs, [next](TaskId log) { return is_of_layout(log, next); })) return next;
+  return make_error(ErrorId::kJobChanged, "too many changes of this state have been interrupted",
+                    {{"next", "run its current job once, and then repeat the change"}});
+}
+
 Status run_fill(const LayoutMove& move, Journal* journal) {
   LayoutLogs logs(journal, move.layout, move.before);
   const TaskId first_log(static_cast<uint32_t>(move.before.tasks.size()));
@@ -234,14 +244,7 @@ StatusOr<uint32_t> write_next_layout(LayoutMove move, Journal* journal) {
     failpoint("layout.filled");
     move.writer = Incarnation(move.writer.value + 1);
   }
-  uint32_t next = move.layout;
-  for (const TaskId task : journal->tasks())
-    next = std::max(next, layout_of(task));  // of a change that was cut off too
-  if (++next >> kLayoutBits != 0)
-    return make_error(ErrorId::kJobChanged, "this state has been rescaled or updated too many times",
-                      {{"next",
-                        "run its current job, and move it to a new state with rainstorm snapshot --stop; that state "
-                        "can be changed again"}});
+  RS_ASSIGN_OR_RETURN(next, next_free_layout(move, *journal));
   RS_CHECK(move.before.sources == move.now.sources, "the sources keep their logs");
   RS_ASSIGN_OR_RETURN(pacer, history_of(move.before.sources[0], move.writer, journal));
   if (pacer.sources.empty()) return next;  // nothing was committed yet
