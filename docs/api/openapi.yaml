@@ -811,6 +811,7 @@ paths:
                     plan: { type: boolean, default: false, description: "only list the changes" }
                     history: { type: string, enum: [from_now, replay], description: "how to fill a result from rows that the job has not kept" }
                     accept_loss: { type: boolean, description: "views and sinks that the update does not name may lose or change their history" }
+                    former_names: { type: object, additionalProperties: { type: string }, description: "for each renamed view, its name before the update; both in lower case" }
                     replaces: { type: string, description: "a digest of the served script that was edited; the update is refused if that has changed" }
       responses:
         "200": { description: "the job, with the list of changes", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }

@@ -38,7 +38,8 @@ std::vector<std::string_view> fields_of(Kind kind) {
                                  "from_snapshot", "snapshot_every_ms", "snapshot_to", "snapshot_keep", "submitted_by"});
   else
     fields.emplace_back("skip_missing");
-  if (kind == Kind::kUpdate) fields.insert(fields.end(), {"history", "accept_loss", "plan", "replaces"});
+  if (kind == Kind::kUpdate)
+    fields.insert(fields.end(), {"history", "accept_loss", "plan", "replaces", "former_names"});
   if (kind == Kind::kResume) fields.emplace_back("force");
   return fields;
 }
@@ -98,6 +99,14 @@ Status read_variables(const Json& body, JobRequest* job) {
   return Ok();
 }
 
+Status read_former_names(const Json& body, JobRequest* job) {
+  const Json names = body.value("former_names", Json::object());
+  if (!names.is_object() || !std::ranges::all_of(names, [](const Json& name) { return name.is_string(); }))
+    return bad_field("former_names", "an object of texts");
+  job->former_names = names.get<FormerNames>();
+  return Ok();
+}
+
 Status read_scalars(const Json& body, JobRequest* job) {
   for (const auto& [name, value] :
        {std::pair("typed", &job->typed), std::pair("requirements", &job->requirements), std::pair("name", &job->name),
@@ -129,7 +138,7 @@ Status read_scalars(const Json& body, JobRequest* job) {
     *value = body.value(name, uint64_t{0});
   }
   if (job->latency_ms > 60'000) return bad_field("latency_ms", "at most 60000");
-  return Ok();
+  return read_former_names(body, job);
 }
 
 Status read_rates(const Json& body, JobRequest* job) {

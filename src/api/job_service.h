@@ -74,6 +74,7 @@ struct JobRequest {
   // The remaining members are those of an update.
   History history = History::kAsk;
   bool accepts_loss = false;  // It may lose the history of views and sinks that it does not name.
+  FormerNames former_names = {};
   bool only_plans = false;
   std::string replaces;  // Unless it is empty, the served script of the job must have this script_digest().
 };

@@ -60,7 +60,7 @@ It accepts the options of `resume` (rainstorm help resume), and:
   --from-now        start new results without the rows that are not kept
   --replay          read the sources of those rows again instead
   --accept-loss     let other views and sinks lose or change their history
-  --edit            the argument is CREATE and DROP statements for its script
+  --edit            the argument has CREATE, ALTER or DROP for its script
   --cancel          give up an update that has not taken effect
 
 An option that is left out keeps its value. For a job in this process, use

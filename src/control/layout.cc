@@ -13,6 +13,7 @@
 #include "engine/errors/added_quarantine.h"
 #include "engine/graph_check.h"
 #include "engine/task/repair.h"
+#include "lifecycle/kept_measures.h"
 #include "plan/lowering/shared_processes.h"
 
 namespace rs {
@@ -295,7 +296,7 @@ FormerStage former_stage(const SubmittedJob& job, TaskId task, Epoch begins_behi
       .last = begins_behind, .number = task.value - shape.groups[group].first, .tasks = shape.groups[group].size};
   if (const auto filled = std::ranges::find(job.filled, group); filled != job.filled.end())
     former.fill = TaskId(first_former_id(job, job.first_fill + static_cast<uint32_t>(filled - job.filled.begin())));
-  if (origin == kNewGroup) return former;
+  if (origin == kNewGroup || (former.fill && fill_replaces_state(job.graph.tasks[task.value]))) return former;
   const uint32_t first = first_former_id(job, origin);
   const auto offset = static_cast<uint32_t>(job.graph.tasks.size());
   if (origin < job.former_circuits.size() && job.former_circuits[origin] != 0) {

@@ -15,14 +15,18 @@
 #include "engine/time/stage_time.h"
 #include "io/real/real.h"
 #include "lifecycle/fill.h"
+#include "lifecycle/kept_measures.h"
 
 namespace rs {
 namespace {
-constexpr uint32_t kLayoutBits = 12, kTaskBits = 32 - kLayoutBits;  // of a log's number in the journal
+// The number of a log in the journal has the last bits of its layout, so it is used again after 4,096 layouts.
+constexpr uint32_t kLayoutBits = 12, kTaskBits = 32 - kLayoutBits;
 constexpr uint32_t kAddedQuarantineLog = (1U << kTaskBits) - 1;
 constexpr uint64_t kPendingBytes = 4u << 20;
 
-uint32_t layout_of(TaskId in_journal) { return in_journal.value >> kTaskBits; }
+bool is_of_layout(TaskId in_journal, uint32_t layout) {
+  return in_journal.value >> kTaskBits == layout % (1U << kLayoutBits);
+}
 
 std::vector<std::vector<TaskId>> task_groups(const Graph& graph) {
   std::vector<std::vector<TaskId>> groups;
@@ -50,9 +54,11 @@ class LayoutWriter {
         circuits_(journal, reader(), [] {}) {}
 
   Status stage(const std::vector<TaskId>& before, const std::vector<TaskId>& now, uint32_t group) {
-    FormerStage former = stage_with_logs(move_.before, before, last_);
+    const auto filled = std::ranges::find(move_.filled, group);
+    const bool is_replaced = filled != move_.filled.end() && fill_replaces_state(move_.now.tasks[now[0].value]);
+    FormerStage former = stage_with_logs(move_.before, is_replaced ? std::vector<TaskId>() : before, last_);
     former.tasks = static_cast<uint32_t>(now.size());
-    if (const auto filled = std::ranges::find(move_.filled, group); filled != move_.filled.end())
+    if (filled != move_.filled.end())
       former.fill = old_logs_.in_journal(TaskId(
           static_cast<uint32_t>(move_.before.tasks.size() + static_cast<size_t>(filled - move_.filled.begin()))));
     for (TaskId& log : former.logs) log = old_logs_.in_journal(log);

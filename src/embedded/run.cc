@@ -457,7 +457,8 @@ class EmbeddedRun {
                                options_.accepts_loss,
                                std::bind_front(&RunInputs::remaining, &inputs_),
                                inputs_.listed_again(),
-                               wall_ns};
+                               wall_ns,
+                               options_.former_names};
     RS_RETURN_IF_ERROR(plan_next_job(change));
     if (!next_->change.replayed.empty()) {
       RS_RETURN_IF_ERROR(inputs_.begin_replay(next_->change.replayed, wall_ns, &job));

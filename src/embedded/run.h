@@ -59,10 +59,11 @@ struct RunOptions {
   std::vector<std::string> shipped_files = {};  // The values of --file, which are sent to Spark's executors.
   std::string query = {};                       // The SQL from which the job was compiled, if any.
   std::shared_ptr<const RunSnapshot> snapshot = nullptr;  // A new state begins from it. Commands copy the options.
-  std::string view_directory = {};   // The job's views are shown there, and it runs until a signal stops it.
-  bool force = false;                // Continue a state although it was stopped for a snapshot.
-  History history = History::kAsk;   // Of an update.
-  bool accepts_loss = false;         // It may lose the history of views and sinks that it does not name.
+  std::string view_directory = {};  // The job's views are shown there, and it runs until a signal stops it.
+  bool force = false;               // Continue a state although it was stopped for a snapshot.
+  History history = History::kAsk;  // Of an update.
+  bool accepts_loss = false;        // It may lose the history of views and sinks that it does not name.
+  FormerNames former_names = {};
   io::Children* children = nullptr;  // If it is set, it starts the programs, because the process has other threads.
 };
 

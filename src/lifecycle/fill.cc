@@ -13,7 +13,9 @@
 #include "engine/task/line_limit.h"
 #include "lifecycle/fill_route.h"
 #include "lifecycle/fingerprint.h"
+#include "lifecycle/kept_measures.h"
 #include "lifecycle/past_rows.h"
+#include "operators/aggregate/stats/moved_measures.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/ends/views/views.h"
 #include "operators/weighted/join_paths.h"
@@ -208,6 +210,7 @@ class Fill::Steps {
   }
 
   void connect_filled(uint32_t group) {
+    if (fill_replaces_state(new_.graph.task(group))) return void(node_of(&new_, group, PastRows::Way::kTotals));
     FillNode& node = node_of(&new_, group, PastRows::Way::kComputed);
     if (weighted::gate_of(node.task) != nullptr)
       for (const uint32_t sink : new_.graph.sinks_of_gate(group)) connect_sink(sink, &node);
@@ -257,7 +260,10 @@ class Fill::Steps {
     const TaskId log = log_of(group);
     if (side == &new_ && group == new_.graph.views()) return add_views_steps(log, node);
     if (node->task.kind == TaskKind::kTransparent) return add_passing_step(node);
-    if (node->way != PastRows::Way::kComputed) add_reading_steps(origin_of(side, group), node);
+    if (node->way == PastRows::Way::kTotals && side == &new_ &&
+        old_.prints.of_group(origin_of(side, group)) != new_.prints.of_group(group))
+      return add_measures_steps(group, is_filled ? std::optional(log) : std::nullopt, node);
+    if (node->way != PastRows::Way::kComputed) add_reading_step(stored_state(origin_of(side, group), node), node);
     if (node->way == PastRows::Way::kLines || node->way == PastRows::Way::kTotals) return;
     steps_.emplace_back([node] { return (node->work = node->make_work()) != nullptr; });
     if (node->replaces) add_replacing_steps(node);
@@ -317,14 +323,40 @@ class Fill::Steps {
   }
 
   // A log can be opened only once, so a state stays for all nodes that read it. A join is read by its old plan,
-  // because the new one may drop the rows of a side.
-  void add_reading_steps(uint32_t old_group, FillNode* node) {
+  // because the new one may drop the rows of a side, and so is `stats`, which may have other measures.
+  AggregateState* stored_state(uint32_t old_group, FillNode* node) {
     const auto [found, is_new] = stored_.try_emplace(old_group);
     if (is_new) {
-      const TaskSpec& task = node->task.right_from > 0 ? old_.graph.task(old_group) : node->task;
+      const bool is_old = node->task.right_from > 0 || node->way == PastRows::Way::kTotals;
+      const TaskSpec& task = is_old ? old_.graph.task(old_group) : node->task;
       add_loading_step(old_group, &(found->second = make_fold_work(task, &node->chain, setup_.scratch)));
     }
-    AggregateState* const state = found->second->state();
+    return found->second->state();
+  }
+
+  // The group's `stats` takes the measures that it has in common with the old state, and then sends its results.
+  void add_measures_steps(uint32_t group, std::optional<TaskId> log, FillNode* node) {
+    const uint32_t origin = origin_of(&new_, group);
+    const KeptMeasures kept =
+        MeasureTerms(new_.graph, new_.prints, group).kept_from(MeasureTerms(old_.graph, old_.prints, origin)).value();
+    const StatsSpec* const old_spec = facts_of(old_.graph.task(origin).fold).aggregates;
+    AggregateState* const old_state = stored_state(origin, node);
+    AggregateState* const state = (node->work = node->make_work())->state();
+    steps_.emplace_back([kept, old_spec, old_state, state]() -> StatusOr<bool> {
+      std::vector<std::string> payloads;  // A fold may spill the old state, so it must wait for the end of the step.
+      RS_ASSIGN_OR_RETURN(is_done, old_state->snapshot_step(
+                                       [&](KeyGroup, std::string_view payload) { payloads.emplace_back(payload); }));
+      for (const std::string& payload : payloads) {
+        RS_ASSIGN_OR_RETURN(moved, stats::with_moved_measures(*old_spec, kept.origins, payload));
+        RS_RETURN_IF_ERROR(state->fold(moved));
+      }
+      return is_done;
+    });
+    add_reading_step(state, node);
+    add_closing_steps(log, node);
+  }
+
+  void add_reading_step(AggregateState* state, FillNode* node) {
     steps_.emplace_back([this, node, state]() -> StatusOr<bool> {
       RS_ASSIGN_OR_RETURN(is_done, read_step(state, node));
       if (!is_done) return false;

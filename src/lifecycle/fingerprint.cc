@@ -56,16 +56,16 @@ Fingerprints::Fingerprints(const GroupGraph& graph) : graph_(graph) {
   }
 }
 
-uint64_t Fingerprints::of_edge(const GroupEdge& edge, std::optional<size_t> aggregates) const {
+SymbolicLines Fingerprints::lines_of(const GroupEdge& edge) const {
   const uint64_t sender = edge.from == 0 ? slot_of_input(graph_.graph(), edge.output->input) : groups_.at(edge.from);
   SymbolicLines lines{sender, sender};
   for (const OperatorSpecPtr& verb : edge.operators) lines = lines_after(verb, lines);
-  OperatorSpecPtr combiner = edge.output->combine;
-  if (aggregates) {
-    StatsSpec first = *facts_of(combiner).aggregates;
-    first.aggregations.resize(*aggregates);
-    combiner = stats_verb(std::move(first));
-  }
+  return lines;
+}
+
+uint64_t Fingerprints::of_edge(const GroupEdge& edge) const {
+  SymbolicLines lines = lines_of(edge);
+  const OperatorSpecPtr& combiner = edge.output->combine;
   if (combiner && !facts_of(combiner).gated_sink) lines = lines_after(combiner, lines);
   if (graph_.has_weights(edge)) {
     for (const OperatorSpecPtr& verb : edge.operators) lines.rows += seeds_of(verb);
@@ -78,15 +78,6 @@ uint64_t Fingerprints::of_edges(const GroupEdges& edges) const {
   uint64_t sum = 0;
   for (const GroupEdge* edge : edges) sum += of_edge(*edge);
   return sum;
-}
-
-std::vector<uint64_t> Fingerprints::of_aggregates(uint32_t group) const {
-  const VerbFacts facts = facts_of(graph_.task(group).fold);
-  if (facts.aggregates == nullptr || facts.timing != nullptr || !graph_.task(group).emit_changes) return {};
-  std::vector<uint64_t> prefixes(facts.aggregates->aggregations.size() + 1);
-  for (size_t count = 0; count < prefixes.size(); ++count)
-    for (const GroupEdge* edge : graph_.edges_into(group)) prefixes[count] += of_edge(*edge, count);
-  return prefixes;
 }
 
 }  // namespace rs

@@ -5,9 +5,9 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <vector>
 
+#include "operators/planning/symbolic_run.h"
 #include "plan/group_graph.h"
 
 namespace rs {
@@ -17,15 +17,11 @@ class Fingerprints {
   explicit Fingerprints(const GroupGraph& graph);  // The graph must outlive this.
 
   uint64_t of_group(uint32_t group) const { return groups_.at(group); }
-  uint64_t of_edges(const GroupEdges& edges) const;  // Their order does not matter.
-
-  // For `stats` on appended rows: a fingerprint of its input and its keys, followed by one for each aggregate. It is
-  // empty for other groups.
-  std::vector<uint64_t> of_aggregates(uint32_t group) const;
+  uint64_t of_edges(const GroupEdges& edges) const;     // Their order does not matter.
+  SymbolicLines lines_of(const GroupEdge& edge) const;  // Those that enter its combiner.
 
  private:
-  // `aggregates` is the number that a `stats` keeps of its own, if it is set.
-  uint64_t of_edge(const GroupEdge& edge, std::optional<size_t> aggregates = {}) const;
+  uint64_t of_edge(const GroupEdge& edge) const;
 
   const GroupGraph& graph_;
   std::vector<uint64_t> groups_;

@@ -15,8 +15,10 @@
 #include "engine/framed/operator_work.h"
 #include "engine/source/input_slots.h"
 #include "lifecycle/fingerprint.h"
+#include "lifecycle/kept_measures.h"
 #include "lifecycle/lost_history.h"
 #include "lifecycle/past_rows.h"
+#include "lifecycle/renamed_views.h"
 #include "lifecycle/sink_change.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/ends/rows/rows.h"
@@ -153,14 +155,15 @@ std::set<uint32_t> all_missed_slots(const Graph& graph) {
   return slots;
 }
 
-// For each group, the names of the views and sinks that its rows reach.
-std::vector<std::set<std::string>> readers_of_groups(const GroupGraph& graph) {
+// For each group, the names of the views and sinks that its rows reach. `views` are those of the graph.
+std::vector<std::set<std::string>> readers_of_groups(const GroupGraph& graph,
+                                                     const std::vector<views::Definition>& views) {
   std::vector<std::set<std::string>> readers(graph.size());
   const auto add = [&](const GroupEdges& edges, const std::string& name) {
     for (const uint32_t group : trace_result(graph, edges).groups) readers[group].insert(name);
   };
-  for (size_t place = 0; const views::Definition& view : views_of(graph.graph()))
-    add(graph.edges_of_view(place++), kViewPrefix + view.name);
+  for (size_t place = 0; place < views.size(); ++place)
+    add(graph.edges_of_view(place), kViewPrefix + views[place].name);
   for (uint32_t group = 1; group < graph.size(); ++group)
     if (is_result_sink(graph.task(group))) add(graph.edges_of_sink(group), sink_name(graph.task(group)));
   return readers;
@@ -183,8 +186,9 @@ class Rebuild {
         new_(*after),
         old_prints_(old_),
         prints_(new_),
-        old_readers_(readers_of_groups(old_)),
-        readers_(readers_of_groups(new_)) {}
+        view_origins_(match_views(before.graph, *after, options.former_names)),
+        old_readers_(readers_of_groups(old_, with_next_names(views_of(before.graph), *after, view_origins_))),
+        readers_(readers_of_groups(new_, views_of(*after))) {}
 
   Status plan(JobChange* change) {
     change_ = change;
@@ -205,8 +209,11 @@ class Rebuild {
     for (uint32_t group = 1; group < new_.size(); ++group) plan_state(group);
     for (const uint32_t group : filled_)
       if (group != new_.views()) change->groups[group].reset();
+    for (const auto& [group, measures] : changed_measures_) {
+      if (!measures.keeps_places()) filled_.insert(group);
+      if (!measures.is_complete()) plan_added_aggregates(group);
+    }
     change->filled.assign(filled_.begin(), filled_.end());
-    for (const uint32_t group : extended_) plan_added_aggregates(group);
     for (const auto& [group, slots] : missed_) add_missed_slots(slots, new_.tasks(group), &after_);
     return Ok();
   }
@@ -288,33 +295,40 @@ class Rebuild {
     return found != readers_[group].end() && found->starts_with(kViewPrefix) ? *found : "";
   }
 
+  bool shares_reader(uint32_t group, uint32_t old) const {
+    return std::ranges::find_first_of(readers_[group], old_readers_[old]) != readers_[group].end();
+  }
+
   // States with one fingerprint can differ in their random values and times to live, so each result keeps its own.
   void match_state(uint32_t group) {
     const TaskSpec& task = new_.task(group);
     if (!keeps_state(new_, group) && !is_clock_task(task)) return;
-    for (const uint32_t extended : extended_)  // No old state has seen its new results.
-      if (trace_result(new_, new_.edges_into(group)).groups.contains(extended)) return;
-    const std::vector<uint64_t> aggregates = prints_.of_aggregates(group);
-    std::optional<uint32_t> same, shorter;
+    for (const auto& [changed, measures] : changed_measures_)  // No old state has seen its new results.
+      if (trace_result(new_, new_.edges_into(group)).groups.contains(changed)) return;
+    std::optional<uint32_t>& same = change_->groups[group];
     int best_rank = -1;
     for (uint32_t old = 1; old < old_.size(); ++old) {
-      if (old_.task(old).kind != TaskKind::kDurable) continue;
-      const bool is_own = std::ranges::find_first_of(readers_[group], old_readers_[old]) != readers_[group].end();
-      const int rank = !is_own ? 0 : std::ranges::count(change_->groups, std::optional(old)) > 0 ? 1 : 2;
-      if (old_prints_.of_group(old) == prints_.of_group(group) && rank > best_rank) {
-        same = old;
-        best_rank = rank;
-      }
-      if (aggregates.empty() || (!is_own && !view_after(group).empty())) continue;
-      const std::vector<uint64_t> own = old_prints_.of_aggregates(old);
-      if (own.size() > 1 && own.size() < aggregates.size() && std::equal(own.begin(), own.end(), aggregates.begin()))
-        shorter = old;
+      if (old_.task(old).kind != TaskKind::kDurable || old_prints_.of_group(old) != prints_.of_group(group)) continue;
+      const bool is_taken = std::ranges::count(change_->groups, std::optional(old)) > 0;
+      const int rank = !shares_reader(group, old) ? 0 : is_taken ? 1 : 2;
+      if (rank > best_rank) same = old;
+      best_rank = std::max(best_rank, rank);
     }
-    change_->groups[group] = same;
     const bool is_complete = same && (best_rank > 0 || old_.task(*same).missed_slots.empty());
-    if (is_complete || !shorter || options_.history == History::kReplay) return;
-    change_->groups[group] = shorter;
-    extended_.push_back(group);
+    if (!is_complete) match_measures(group);
+  }
+
+  // A result may keep the measures of its own state. A sink may also add some to the state of another one.
+  void match_measures(uint32_t group) {
+    const MeasureTerms terms(new_, prints_, group);
+    for (uint32_t old = 1; old < old_.size() && fill_replaces_state(new_.task(group)); ++old) {
+      const bool is_own = shares_reader(group, old);
+      if (!is_own && (!view_after(group).empty() || changed_measures_.contains(group))) continue;
+      const std::optional<KeptMeasures> kept = terms.kept_from(MeasureTerms(old_, old_prints_, old));
+      if (!kept || (kept->is_complete() ? !is_own : options_.history == History::kReplay)) continue;
+      change_->groups[group] = old;
+      changed_measures_[group] = *kept;
+    }
   }
 
   void plan_added_aggregates(uint32_t group) {
@@ -383,15 +397,18 @@ class Rebuild {
     bool has_new_view = false;
     for (size_t place = 0; place < views.size(); ++place) {
       views::Definition& view = views[place];
-      const auto old = std::ranges::find(old_views, view.name, &views::Definition::name);
+      const size_t old_place = view_origins_[place].value_or(old_views.size());
+      const auto old = old_views.begin() + static_cast<std::ptrdiff_t>(old_place);
       const bool has_columns = old != old_views.end() && old->schema == view.schema;
       const GroupEdges edges = new_.edges_of_view(place);
       const std::string name = kViewPrefix + view.name;
-      const auto old_place = static_cast<size_t>(old - old_views.begin());
-      if (has_columns && old_prints_.of_edges(old_.edges_of_view(old_place)) == prints_.of_edges(edges)) {
+      if (old != old_views.end() && old_prints_.of_edges(old_.edges_of_view(old_place)) == prints_.of_edges(edges) &&
+          can_read_rows(view, edges, *old)) {
         view.id = old->id;
         view.replaces = old->replaces;
-        list_view(view, "keep " + name + (old->indexes == view.indexes ? "" : ", with other indexes"));
+        list_view(view, old->name != view.name ? absl::StrCat("rename ", kViewPrefix, old->name, " to ", view.name)
+                        : !has_columns         ? "keep " + name + ", with other names of columns"
+                                       : "keep " + name + (old->indexes == view.indexes ? "" : ", with other indexes"));
         continue;
       }
       // The layout cannot be the seed, because a short name and a seed can cancel each other in this hash.
@@ -407,9 +424,9 @@ class Rebuild {
     }
     for (views::Definition& view : views)
       if (has_new_view && std::ranges::count(old_views, view.id, &views::Definition::id) > 0) view.replaces = 0;
-    for (const views::Definition& old : old_views)
-      if (std::ranges::count(views, old.name, &views::Definition::name) == 0)
-        list_view(old, "drop the view " + old.name);
+    for (size_t old = 0; old < old_views.size(); ++old)
+      if (std::ranges::count(view_origins_, std::optional(old)) == 0)
+        list_view(old_views[old], "drop the view " + old_views[old].name);
     if (has_new_view) filled_.insert(new_.views().value());
     set_views(std::move(views), &after_);
   }
@@ -494,14 +511,15 @@ class Rebuild {
   Graph& after_;
   const GroupGraph old_, new_;
   const Fingerprints old_prints_, prints_;
+  const ViewOrigins view_origins_;
   const std::vector<std::set<std::string>> old_readers_, readers_;
   std::map<std::string, ChangedResult> changed_;  // By name.
   JobChange* change_ = nullptr;
   std::optional<PastRows> past_;
   std::set<uint32_t> filled_, seen_;
-  std::vector<uint32_t> extended_;                 // The groups that keep their states and gain aggregates.
-  std::map<uint32_t, std::set<uint32_t>> missed_;  // By group.
-  std::map<uint32_t, std::set<uint32_t>> lacks_;   // The part of those that this update leaves out.
+  std::map<uint32_t, KeptMeasures> changed_measures_;  // Of the groups that keep a state with other measures.
+  std::map<uint32_t, std::set<uint32_t>> missed_;      // By group.
+  std::map<uint32_t, std::set<uint32_t>> lacks_;       // The part of those that this update leaves out.
   PastRows::Gap gap_;
   std::string first_in_need_;
 };
@@ -677,6 +695,10 @@ StatusOr<std::vector<std::string>> other_choices(const ComparedJob& before, cons
 
 StatusOr<JobChange> rebuild_job(const ComparedJob& before, const JobIdentity& identity, const ChangeOptions& options,
                                 Graph* after) {
+  // A renaming rewrites the statements that read its view, so their results would count as named (V7).
+  if (!options.former_names.empty() && options.history != History::kAsk)
+    return make_error(ErrorId::kUpdateRefused, "RENAME cannot be part of one change with WITH DATA or WITH NO DATA",
+                      {{"next", "send the statements one by one"}});
   const Graph planned = *after;
   RS_ASSIGN_OR_RETURN(rebuild, plan_rebuild(before, identity, options, after));
   if (!rebuild.need.empty()) {

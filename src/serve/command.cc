@@ -112,7 +112,7 @@ class CommandReader {
     }
     const bool explains = accept("explain");
     if (explains && at({"analyze", "analyse", "verbose"})) refuse("EXPLAIN with an option", "write EXPLAIN SELECT ...");
-    if (at({"create", "drop"})) return change(explains);
+    if (at({"create", "alter", "drop"})) return change(explains);
     rows_of_query();
     if (explains && command_.kind == CommandKind::kQuery) is(CommandKind::kExplain);
   }
@@ -159,7 +159,7 @@ class CommandReader {
     if (at({"insert", "update", "delete", "merge", "truncate"}))
       return refuse(absl::AsciiStrToUpper(token_.text), "change the rows in the source of the job");
     if (at({"create", "drop", "alter", "refresh", "grant", "revoke", "comment"}))
-      return refuse(absl::AsciiStrToUpper(token_.text), "write CREATE, CREATE OR REPLACE or DROP");
+      return refuse(absl::AsciiStrToUpper(token_.text), "write CREATE, CREATE OR REPLACE, ALTER ... RENAME or DROP");
     if (at({"vacuum", "analyze", "lock", "call", "do", "listen", "notify", "prepare", "execute", "reindex",
             "checkpoint"}))
       return refuse(absl::AsciiStrToUpper(token_.text), "write SELECT, or SUBSCRIBE and the name of a view");

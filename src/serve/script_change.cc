@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "api/json.h"
@@ -150,7 +151,9 @@ StatusOr<UpdateReport> change_script(Database* database, const std::string& stat
       report, database->deps().update_command.empty() ? ask_run(*database, change) : ask_cluster(*database, change));
   if (report.changes_views && !only_plans)
     RS_RETURN_IF_ERROR(wait_for_other_views(database, database->catalog().version_of_views));
-  if (!report.changes_views && !only_plans && absl::AsciiStrToLower(statements).find("create") != std::string::npos)
+  const std::string words = absl::AsciiStrToLower(statements);
+  if (!report.changes_views && !only_plans &&
+      (absl::StrContains(words, "create") || absl::StrContains(words, "rename")))
     wait_for_other_script(database);
   return std::move(report);
 }

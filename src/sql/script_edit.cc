@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "rows/expr/caret.h"
 #include "rows/expr/lexer.h"
 #include "sql/compile.h"
+#include "sql/script_rename.h"
 #include "sql/syntax/ast.h"
 
 namespace rs::sql {
@@ -129,9 +131,10 @@ class StatementWords {
   }
   bool take_last(std::initializer_list<std::string_view> keywords) { return take(size() - keywords.size(), keywords); }
 
-  std::string take_name() {
+  std::string take_name() { return absl::AsciiStrToLower(take_spelled_name()); }
+  std::string take_spelled_name() {
     const bool is_name = size() > 0 && front().kind == rows::Lexeme::Kind::kName && !front().path.empty();
-    std::string name = is_name ? absl::AsciiStrToLower(front().path.back().name) : "";
+    std::string name = is_name ? front().path.back().name : "";
     if (is_name) *this = StatementWords(text_.substr(front().end));
     return name;
   }
@@ -153,6 +156,7 @@ class ScriptEditor {
     if (words.size() == 0) return Ok();
     if (words.size() > 3) RS_RETURN_IF_ERROR(take_history(&words));
     if (words.take(0, {"drop"})) return drop(&words);
+    if (words.take(0, {"alter"})) return alter(&words);
     if (words.front().keyword == "create") return create(&words);
     if (words.front().keyword == "set") {
       RS_ASSIGN_OR_RETURN(items, items_of(words.text()));
@@ -161,11 +165,11 @@ class ScriptEditor {
         return Ok();
       }
     }
-    return make_error(ErrorId::kQuery, "only CREATE, DROP and SET dialect can edit a script",
+    return make_error(ErrorId::kQuery, "only CREATE, ALTER, DROP and SET dialect can edit a script",
                       {{"next", "for other changes, update the job with the whole script"}});
   }
 
-  EditedScript result() const { return {text_of(items_), history_, accepts_loss_}; }
+  EditedScript result() const { return {text_of(items_), history_, accepts_loss_, former_names_}; }
 
  private:
   Status take_history(StatementWords* words) {
@@ -177,6 +181,11 @@ class ScriptEditor {
                         {{"next", "send the statements one by one"}});
     history_ = asked;
     return Ok();
+  }
+
+  static Status exists(const ScriptItem& item, const char* advice) {
+    return make_error(ErrorId::kQuery, absl::StrCat("the ", item.noun(), " ", item.name, " already exists"),
+                      {{"next", advice}, {kStateDetail, "42P07"}});
   }
 
   Status create(StatementWords* words) {
@@ -194,8 +203,7 @@ class ScriptEditor {
     } else if (item.replaces) {
       replace(static_cast<size_t>(items_.rend() - old - 1), item);
     } else if (!may_exist) {
-      return make_error(ErrorId::kQuery, absl::StrCat("the ", old->noun(), " ", item.name, " already exists"),
-                        {{"next", "choose another name, or write CREATE OR REPLACE"}, {kStateDetail, "42P07"}});
+      return exists(*old, "choose another name, or write CREATE OR REPLACE");
     }
     return Ok();
   }
@@ -227,13 +235,78 @@ class ScriptEditor {
     return taken;
   }
 
-  Status drop(StatementWords* words) {
+  // Returns an item of the kind that the next words name, which is kQuery if they name none.
+  static ScriptItem take_kind(StatementWords* words) {
     ScriptItem wanted{.kind = StatementKind::kView, .is_materialized = words->take(0, {"materialized", "view"})};
     if (!wanted.is_materialized && !words->take(0, {"view"}))
       wanted.kind = words->take(0, {"table"})                                   ? StatementKind::kTable
                     : words->take(0, {"index"})                                 ? StatementKind::kIndex
                     : words->take(0, {"macro"}) || words->take(0, {"function"}) ? StatementKind::kMacro
                                                                                 : StatementKind::kQuery;
+    return wanted;
+  }
+
+  ScriptItems::iterator find(const ScriptItem& wanted) {
+    return std::ranges::find_if(items_, [&](const ScriptItem& each) { return each.has_name_of(wanted); });
+  }
+
+  static Status missing(const ScriptItem& wanted) {
+    return make_error(ErrorId::kNoView, absl::StrCat("the script has no ", wanted.noun(), " ", wanted.name),
+                      {{"next", "check the name, or write IF EXISTS"}});
+  }
+
+  Status alter(StatementWords* words) {
+    ScriptItem wanted = take_kind(words);
+    const bool may_be_missing = words->take(0, {"if", "exists"});
+    wanted.name = words->take_name();
+    Renaming renaming{.relation = wanted.name, .new_name = ""};
+    const bool renames = words->take(0, {"rename"}), is_column = renames && !words->take(0, {"to"});
+    if (is_column) {
+      words->take(0, {"column"});
+      renaming.column = words->take_spelled_name();
+    }
+    if (renames && (!is_column || (!renaming.column.empty() && words->take(0, {"to"}))))
+      renaming.new_name = words->take_spelled_name();
+    if (renaming.new_name.empty() || wanted.name.empty() || words->size() > 0 ||
+        !(wanted.is_relation() || (wanted.kind == StatementKind::kIndex && !is_column)))
+      return make_error(
+          ErrorId::kQuery, "this form of ALTER is not supported",
+          {{"next", "write ALTER MATERIALIZED VIEW name RENAME [COLUMN old] TO new, or use CREATE OR REPLACE"},
+           {kStateDetail, "0A000"}});
+    const auto item = find(wanted);
+    if (item == items_.end()) return may_be_missing ? Ok() : missing(wanted);
+    return rename(renaming, &*item);
+  }
+
+  Status rename(const Renaming& renaming, ScriptItem* item) {
+    ScriptItem renamed = *item;
+    renamed.name = absl::AsciiStrToLower(renaming.new_name);
+    if (const auto other = find(renamed); renaming.column.empty() && other != items_.end() && &*other != item)
+      return exists(*other, "choose another name, or drop that first");
+    if (!renaming.column.empty() && item->kind == StatementKind::kTable)
+      return make_error(ErrorId::kUpdateRefused,
+                        "the columns of the table " + item->name + " have the names of its source",
+                        {{"next", "give the column another name in a view"}});
+    if (item->kind == StatementKind::kIndex) {
+      renamed.text = with_index_name(item->text, renaming.new_name);
+      *item = std::move(renamed);
+      return Ok();
+    }
+    RS_ASSIGN_OR_RETURN(script, with_new_name(text_of(items_), renaming));
+    RS_ASSIGN_OR_RETURN(items, items_of(script));
+    items_ = std::move(items);
+    note_former_name(renaming.relation, renaming.column.empty() ? renamed.name : renaming.relation);
+    return Ok();
+  }
+
+  void note_former_name(const std::string& from, const std::string& to) {
+    const bool has_left = std::ranges::count(former_names_ | std::views::values, from) > 0;
+    auto known = former_names_.extract(from);
+    former_names_[to] = known ? known.mapped() : has_left ? "" : from;
+  }
+
+  Status drop(StatementWords* words) {
+    ScriptItem wanted = take_kind(words);
     const bool may_be_missing = words->take(0, {"if", "exists"}), cascades = words->take_last({"cascade"});
     words->take_last({"restrict"});
     std::set<std::string> names;
@@ -245,9 +318,7 @@ class ScriptEditor {
           {{"next", "write DROP MATERIALIZED VIEW name [CASCADE], or the same for a TABLE, VIEW, INDEX or MACRO"}});
     for (const std::string& name : names) {
       wanted.name = name;
-      if (!may_be_missing && std::ranges::none_of(items_, [&](const auto& each) { return each.has_name_of(wanted); }))
-        return make_error(ErrorId::kNoView, absl::StrCat("the script has no ", wanted.noun(), " ", name),
-                          {{"next", "check the name, or write IF EXISTS"}});
+      if (!may_be_missing && find(wanted) == items_.end()) return missing(wanted);
       if (!wanted.is_relation())
         std::erase_if(items_, [&](const ScriptItem& each) { return each.has_name_of(wanted); });
     }
@@ -257,6 +328,7 @@ class ScriptEditor {
   // Clients see a materialized view as a table, so the kind that DROP names is not checked.
   Status drop_relations(const std::set<std::string>& names, bool cascades) {
     for (const ScriptItem& item : take_with_dependents(names)) {
+      if (item.is_relation()) former_names_.erase(item.name);
       if (cascades || item.kind == StatementKind::kIndex || (item.is_relation() && names.contains(item.name))) continue;
       const auto used = std::ranges::find_first_of(item.uses, names);
       return make_error(
@@ -272,6 +344,7 @@ class ScriptEditor {
   KeptValues settings_ = default_values();  // Of the new statements.
   History history_ = History::kAsk;
   bool accepts_loss_ = false;
+  FormerNames former_names_;
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Applies CREATE and DROP statements to the script of a job that serves views. Pure.
+// Applies CREATE, ALTER and DROP statements to the script of a job that serves views. Pure.
 #pragma once
 
 #include <map>
@@ -14,6 +14,7 @@ struct EditedScript {
   std::string text;
   History history = History::kAsk;  // From WITH DATA or WITH NO DATA.
   bool accepts_loss = false;        // A statement ends with ACCEPT LOSS.
+  FormerNames former_names = {};
 };
 
 // The other statements keep their text, their dialect and their time to live. A new one has none but its own,

@@ -35,6 +35,30 @@ TEST(ScriptEdit, AReplacedViewMovesBehindWhatItUses) {
             "CREATE VIEW w AS SELECT ';' AS a FROM v;\n");
 }
 
+TEST(ScriptEdit, TheReadersOfARenamedViewKeepTheOldNames) {
+  EXPECT_EQ(edited("ALTER VIEW v RENAME TO \"New\""),
+            "CREATE TABLE t FROM 'a.csv';\n-- DROP VIEW v;\nCREATE VIEW \"New\" AS FROM t;\n"
+            "CREATE VIEW w AS SELECT ';' AS a FROM \"New\" AS v;\n");
+  EXPECT_EQ(edited("ALTER VIEW v RENAME a TO b"),
+            "CREATE TABLE t FROM 'a.csv';\n-- DROP VIEW v;\n"
+            "CREATE VIEW v AS SELECT * RENAME COLUMN \"a\" TO \"b\" FROM ( FROM t);\n"
+            "CREATE VIEW w AS SELECT ';' AS a FROM (SELECT * RENAME COLUMN \"b\" TO \"a\" FROM v) AS v;\n");
+  EXPECT_EQ(edited("ALTER VIEW IF EXISTS x RENAME TO y"), kScript);
+  for (const char* refused :
+       {"ALTER VIEW v RENAME TO w", "ALTER VIEW x RENAME TO y", "ALTER TABLE t RENAME a TO b",
+        "ALTER VIEW v OWNER TO me", "CREATE VIEW x AS WITH y AS (FROM t) FROM v, y; ALTER VIEW v RENAME TO y"})
+    EXPECT_EQ(edited(refused), "refused") << refused;
+}
+
+TEST(ScriptEdit, TheFormerNamesAreThoseBeforeAllStatements) {
+  const auto former = [](std::string_view statements) { return edit_script(kScript, statements).value().former_names; };
+  EXPECT_EQ(former("ALTER VIEW v RENAME TO x; ALTER VIEW w RENAME TO v; ALTER VIEW x RENAME TO W"),
+            (FormerNames{{"v", "w"}, {"w", "v"}}));
+  EXPECT_EQ(former("ALTER VIEW w RENAME TO x; CREATE VIEW w AS FROM t; ALTER VIEW w RENAME TO y"),
+            (FormerNames{{"x", "w"}, {"y", ""}}));
+  EXPECT_EQ(former("ALTER VIEW w RENAME TO x; DROP VIEW x; ALTER VIEW v RENAME a TO b"), (FormerNames{{"v", "v"}}));
+}
+
 TEST(ScriptEdit, WithDataChoosesTheHistory) {
   EXPECT_EQ(edit_script(kScript, "CREATE VIEW x AS FROM t WITH NO DATA").value().history, History::kFromNow);
   EXPECT_EQ(edit_script(kScript, "CREATE VIEW x AS FROM t WITH DATA;").value().history, History::kReplay);
@@ -59,14 +83,20 @@ TEST(ScriptEdit, ANewTableOrMacroHasTheDialectOfItsEdit) {
 }
 
 TEST(ScriptEdit, RandomWordsAreRefusedOrGiveAScriptThatParses) {
-  const std::vector<std::string> beginnings = {"DROP VIEW ", "DROP ", "CREATE ", "CREATE OR REPLACE VIEW v AS FROM t ",
-                                               "CREATE INDEX ON v (a) "};
+  const std::vector<std::string> beginnings = {"DROP VIEW ",
+                                               "DROP ",
+                                               "CREATE ",
+                                               "CREATE OR REPLACE VIEW v AS FROM t ",
+                                               "CREATE INDEX ON v (a) ",
+                                               "ALTER VIEW v RENAME ",
+                                               "ALTER VIEW v RENAME TO ",
+                                               "ALTER VIEW w RENAME a TO "};
   const std::vector<std::string> words = {"v ", "w ", "t ", "VIEW ",      "TABLE ",   "INDEX ",         "AS ", "FROM ",
                                           ";",  ",",  "'",  "IF EXISTS ", "CASCADE ", "WITH DATA ",     "\"",  "--",
                                           "/*", "*/", "\n", "\xff",       ".",        "IF NOT EXISTS ", "(",   ")"};
   std::mt19937 random(71);
   int accepted = 0;
-  for (int round = 0; round < 20'000; ++round) {
+  for (int round = 0; round < 32'000; ++round) {
     std::string statements = beginnings[random() % beginnings.size()];
     for (size_t left = random() % 5; left > 0; --left) statements += words[random() % words.size()];
     const StatusOr<EditedScript> once = edit_script(kScript, statements);

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "base/hash.h"
 #include "base/variants.h"
 #include "format/change_lines.h"
 #include "views/reader.h"
@@ -18,7 +19,7 @@
 namespace rs::views {
 namespace {
 struct FollowCursor {
-  uint64_t identity = 0, catalog = 0, view = 0;  // See Header, and Definition::id.
+  uint64_t identity = 0, catalog = 0, view = 0;  // See Header, and rows_id().
   ChangePlace place = {};
   uint64_t sent = 0;  // The messages of the piece at `place` that have been sent.
   bool is_copying = true, is_holding = true;
@@ -30,6 +31,9 @@ void fields_of(FollowCursor& cursor, Fields& f) {
   f(cursor.identity, cursor.catalog, cursor.view, cursor.place.epoch, cursor.place.piece, cursor.sent,
     cursor.is_copying, cursor.is_holding, cursor.row_key, cursor.copies);
 }
+
+// The messages have the names of the columns, which may change while the id of the view stays.
+uint64_t rows_id(const Definition& view, uint64_t id) { return hash64(view.schema, id); }
 
 class PageWriter {
  public:
@@ -47,12 +51,13 @@ class PageWriter {
       return make_error(ErrorId::kViewsAway, "the views are older than the rows that were read from them before");
     // After an update, the changes of an epoch lie in other pieces, and the rows may have other keys.
     const bool is_between_epochs = cursor_.place.piece == 0 && cursor_.sent == 0 && !cursor_.is_copying;
-    const bool continues = cursor_.catalog == header.catalog ||
-                           (is_between_epochs && (cursor_.view == view.id || cursor_.view == view.replaces));
+    const bool continues =
+        cursor_.catalog == header.catalog ||
+        (is_between_epochs && (cursor_.view == rows_id(view, view.id) || cursor_.view == rows_id(view, view.replaces)));
     const bool starts_over = is_other_job || !continues || !snapshot_.has_changes_from(view_, cursor_.place);
     if (starts_over) cursor_ = {.identity = header.identity, .place = {header.epoch + 1}};
     cursor_.catalog = header.catalog;
-    cursor_.view = view.id;
+    cursor_.view = rows_id(view, view.id);
     RS_ASSIGN_OR_RETURN(ends_at_epoch, add_changes());
     const bool is_caught_up = cursor_.place.epoch > header.epoch;
     if (is_caught_up && cursor_.is_copying) RS_RETURN_IF_ERROR(add_rows());

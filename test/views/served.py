@@ -72,13 +72,16 @@ def fails(found: Any, state: str, words: str = "") -> None:
 class Served:
     """Runs a command with --listen as this user. `with` starts it, and kills it in the end."""
 
-    def __init__(self, user: Any, *words: str, port: int = 0) -> None:
-        self.user, self.words = user, words
+    def __init__(self, user: Any, *words: str, port: int = 0, closes_input: bool = False) -> None:
+        self.user, self.words, self.closes_input = user, words, closes_input
         self.login = Login(port, "", "")
 
     def start(self, *words: str, **variables: str) -> "Served":
         """A restart keeps the port."""
         self.process = self.user.start(*self.words, *words, "--listen", str(self.login.port), "--json", **variables)
+        if self.closes_input:  # Without a script among its words, the command would wait for one there.
+            self.process.stdin.close()
+            self.process.stdin = None
         self.said = ""
         url = urlsplit(json.loads(self.await_message("serving views at "))["note"].split()[-1])
         self.login = Login(url.port, url.path[1:], url.password)

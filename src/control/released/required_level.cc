@@ -8,6 +8,7 @@
 #include "control/release_level.h"
 #include "control/released/job_formats.h"
 #include "engine/circuit/members.h"
+#include "lifecycle/kept_measures.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/weighted/specs.h"
 #include "operators/window/timed_spec.h"
@@ -75,6 +76,8 @@ uint32_t revision_number(const JobSpec& job, uint32_t level) {
 
 uint32_t required_level(const SubmittedJob& job) {
   if (job.graph.revision > kRevision050 || has_circuit(job.graph) || !job.former_circuits.empty()) return kLevel060;
+  for (const std::vector<TaskId> starts = group_starts(job.graph); const uint32_t group : job.filled)
+    if (fill_replaces_state(job.graph.tasks[starts.at(group).value])) return kLevel060;
   if (job.graph.revision > kTypesRevision || std::ranges::any_of(job.graph.tasks, needs_temporal_level))
     return kTemporalLevel;
   for (size_t input = 0; input < job.graph.inputs(); ++input)

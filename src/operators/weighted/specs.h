@@ -140,7 +140,8 @@ template <class Spec>
 VerbPtr weighted_verb(Spec spec);
 // True for a total that has a result before any input, and therefore needs an epoch even if the job is idle.
 bool has_row_without_input(const Verb& verb);
-bool follows_watermark(const OperatorSpec& verb);  // True if it holds the results of windows until they are due.
+bool follows_watermark(const OperatorSpec& verb);   // True if it holds the results of windows until they are due.
+bool sorts_lists_separately(const TaskSpec& task);  // True if it lacks WeightedStats::pairs_lists although it matters.
 bool has_weighted_verb(const Graph& graph);
 bool takes_weights(const TaskSpec& task);        // True if it runs one of these verbs, or a join of weighted rows.
 bool enriches_from_table(const TaskSpec& task);  // True for a join with AsOf::kNow, whose results only append.

@@ -122,6 +122,11 @@ bool has_row_without_input(const Verb& verb) {
   return (total != nullptr && total->stats.keys.empty()) || (converter != nullptr && !converter->first_row.empty());
 }
 
+bool sorts_lists_separately(const TaskSpec& task) {
+  const auto* const spec = task.fold ? options_of<WeightedStats>(*task.fold) : nullptr;
+  return spec != nullptr && spec->has_several_lists() && !spec->pairs_lists;
+}
+
 bool follows_watermark(const OperatorSpec& verb) {
   const auto* const converter = options_of<UpsertsToWeights>(verb);
   return converter != nullptr && converter->window_end.has_value();

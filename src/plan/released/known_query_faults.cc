@@ -54,11 +54,6 @@ bool takes_number_as_time(const JobSpec& job, const Graph& graph) {
   }
   return false;
 }
-
-bool sorts_lists_separately(const TaskSpec& task) {
-  const auto* const spec = task.fold ? options_of<weighted::WeightedStats>(*task.fold) : nullptr;
-  return spec != nullptr && spec->has_several_lists() && !spec->pairs_lists;
-}
 }  // namespace
 
 std::vector<std::string> known_query_faults(const JobSpec& job, const Graph& graph) {
@@ -91,7 +86,7 @@ std::vector<std::string> known_query_faults(const JobSpec& job, const Graph& gra
         "a number in the ORDER BY of a window function is event time, so rows out of order are dropped");
   if (!rules.aggregates_keep_nulls && has(R"(\b(first|last|arbitrary|list|array_agg) \( )"))
     faults.emplace_back("the aggregates first(), last() and list() skip nulls");
-  if (std::ranges::any_of(graph.tasks, sorts_lists_separately))
+  if (std::ranges::any_of(graph.tasks, weighted::sorts_lists_separately))
     faults.emplace_back("two lists of changing rows are sorted separately, unless both have the same ORDER BY");
   if (!rules.keeps_interval_days && has_zone &&
       has(R"(interval (\S+ |\([^()]*\) |'\d+)(day|week)s?(\d| (as|when|else|end|\+ interval) ))"))

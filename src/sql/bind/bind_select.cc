@@ -175,6 +175,9 @@ void Binder::expand_star(const SelectItem& star, Block* block) {
   for (const auto& [old_name, new_name] : star.renamed) {
     const std::vector<size_t> places = index.places_of(old_name.text, items, &Item::name);
     if (places.empty()) return builder_.fail(old_name.at, "`*` has no column `" + old_name.text + "`", "");
+    const std::vector<size_t> others = index.places_of(new_name.text, items, &Item::name);
+    if (star.needs_free_name && !others.empty() && others != places)
+      return builder_.fail(new_name.at, "there is already a column `" + new_name.text + "`", "choose another name");
     new_names[places[0]] = new_name.text;
   }
   for (const auto& [place, name] : new_names) items[place].name = name;

@@ -1,6 +1,7 @@
 // The syntax tree of a script. Expressions are those of rows/expr, and every offset counts bytes of the script.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -81,6 +82,7 @@ struct SelectItem {
   std::vector<Name> excluded = {};
   std::vector<NamedValue> replaced = {};
   std::vector<std::pair<Name, Name>> renamed = {};
+  bool needs_free_name = false;  // It is RENAME COLUMN a TO b, and no column may be called b yet.
 };
 
 struct PivotKey {
@@ -151,7 +153,15 @@ struct Statement {
   std::set<std::string> tables = {};  // The tables and views that it reads by their names, in lower case.
 };
 
+// A place where a table or a view is read by its name.
+struct TableUse {
+  std::string name;                        // In lower case.
+  bool may_take_alias = false;             // It has none, although one could follow it.
+  std::set<std::string> query_names = {};  // Those that the WITH clauses of its statement define.
+};
+
 struct Script {
+  std::map<uint32_t, TableUse> table_uses;  // By their offsets.
   std::vector<Statement> statements;
   std::vector<QueryPtr> subqueries;
   std::set<std::string> counted_tables;  // Each t of count(t.*), in lower case.

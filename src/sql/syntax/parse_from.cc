@@ -94,6 +94,8 @@ TablePtr ScriptParser::table() {
       found.column_aliases = identifiers_if_enclosed();
     }
     take_system_time();
+    if (const auto use = table_uses_.find(found.name.at); use != table_uses_.end() && found.kind == TableKind::kNamed)
+      use->second.may_take_alias = found.alias.text.empty();
     if (is_postgres() && found.kind == TableKind::kFunction) as_postgres_function(&found);
     if (reshapings > rows::kMaxExpressionDepth) fail_too_deep(token_.begin);
     if (!at_any({"pivot", "unpivot"})) return shared_table(std::move(found));
@@ -128,7 +130,7 @@ TableReference ScriptParser::unaliased_table() {
   } else {
     advance();
     if (at("(")) function_arguments(&found);
-    if (found.kind == TableKind::kNamed) read_names_.insert(absl::AsciiStrToLower(found.name.text));
+    if (found.kind == TableKind::kNamed) table_uses_[found.name.at] = {absl::AsciiStrToLower(found.name.text)};
     if (found.kind == TableKind::kFunction) expand_table_function(&found);
   }
   --depth_;

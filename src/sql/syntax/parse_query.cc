@@ -221,6 +221,14 @@ void ScriptParser::star_modifiers(SelectItem* item) {
   if (accept("exclude")) item->excluded = at("(") ? identifiers_if_enclosed() : std::vector{identifier("a column")};
   for (const bool renames : {false, true}) {
     if (!accept(renames ? "rename" : "replace")) continue;
+    if (renames && at("column") && peek().kind == rows::Lexeme::Kind::kName && peek().keyword != "as") {
+      advance();
+      Name old_name = identifier("a column");
+      expect("to", "write * RENAME COLUMN old TO new");
+      item->renamed.emplace_back(std::move(old_name), identifier("a name"));
+      item->needs_free_name = true;
+      continue;
+    }
     const uint32_t opened = token_.begin;
     const bool is_list = accept("(");
     do {

@@ -17,8 +17,12 @@ StatusOr<Script> ScriptParser::script() {
     result.statements.push_back(statement());
     result.statements.back().dialect = is_postgres() ? Dialect::kPostgres : Dialect::kScripts;
     if (result.statements.back().kind != Statement::Kind::kSet) dialect_ = of_script;  // A view may have its own.
-    for (const std::string& name : std::exchange(query_names_, {})) read_names_.erase(name);
-    result.statements.back().tables = std::exchange(read_names_, {});
+    for (auto& [offset, use] : std::exchange(table_uses_, {})) {
+      if (!query_names_.contains(use.name)) result.statements.back().tables.insert(use.name);
+      result.table_uses.try_emplace(offset, use)
+          .first->second.query_names.insert(query_names_.begin(), query_names_.end());
+    }
+    query_names_.clear();
     if (at(")")) fail(token_.begin, "this parenthesis was never opened", "remove it, or add the opening one");
     if (token_.kind == rows::Lexeme::Kind::kEnd || at(";")) continue;
     constexpr std::string_view kClauses[] = {"from", "where", "group", "having", "order", "limit", "join", "union"};

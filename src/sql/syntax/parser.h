@@ -159,7 +159,8 @@ class ScriptParser final : public rows::SyntaxParser {
   std::map<uint32_t, size_t> question_marks_;  // The number of each `?`, by its offset.
   std::vector<QueryPtr> subqueries_;
   std::set<std::string> counted_tables_;
-  std::set<std::string> read_names_, query_names_;  // After FROM and after WITH, in the current statement.
+  std::set<std::string> query_names_;        // After WITH, in the current statement.
+  std::map<uint32_t, TableUse> table_uses_;  // Of the current statement.
   std::vector<Macro> macros_;
   Expansion expansion_;
   size_t random_calls_ = 0;

@@ -169,14 +169,15 @@ class LifecycleCommand {
     return Ok();
   }
 
-  StatusOr<JobDefinition> edited_definition(std::string* replaced) {
+  StatusOr<JobDefinition> edited_definition(Json* fields) {
     const std::string& word = command_.words[1];
     const bool is_file = word == "-" || names_script(word, backend_.directory);
     RS_ASSIGN_OR_RETURN(statements, is_file ? read_script(word, console_, backend_) : Query{.text = word});
     RS_ASSIGN_OR_RETURN(job, find_changeable_job());
     RS_ASSIGN_OR_RETURN(script, script_of_job(job, client_));
     RS_ASSIGN_OR_RETURN(edited, sql::edit_script(script, statements.text));
-    *replaced = script_digest(script);
+    (*fields)["replaces"] = script_digest(script);
+    if (!edited.former_names.empty()) (*fields)["former_names"] = edited.former_names;
     command_.from_now |= edited.history == History::kFromNow;
     command_.replay |= edited.history == History::kReplay;
     command_.accept_loss |= edited.accepts_loss;
@@ -186,12 +187,12 @@ class LifecycleCommand {
   Status update() {
     if (command_.cancel) return cancel_update();
     RS_CHECK(command_.words.size() == 2, "the parser requires a job and its new definition");
-    std::string replaced;
+    Json edit_fields = Json::object();
     RS_ASSIGN_OR_RETURN(definition,
-                        command_.edit ? edited_definition(&replaced)
+                        command_.edit ? edited_definition(&edit_fields)
                                       : read_job_definition(command_.words[1], console_, backend_, client_, &command_));
     RS_ASSIGN_OR_RETURN(body, option_fields(command_));
-    if (command_.edit) body["replaces"] = replaced;
+    body.update(edit_fields);
     RS_ASSIGN_OR_RETURN(before, find_changeable_job());
     if (definition.query) definition.query->serves_views = serves_script(before, client_);
     RS_ASSIGN_OR_RETURN(compiled, definition.query
@@ -211,7 +212,8 @@ class LifecycleCommand {
     RS_RETURN_IF_ERROR(add_shipped_fields(shipped, &body));
     if (adds_packed_output(definition.job, old)) body["compresses"] = true;
     const bool needs_new_node = require_time_release(definition.job, &body) || body.contains("compresses") ||
-                                body.contains("history") || command_.accept_loss || command_.plan;
+                                body.contains("history") || body.contains("former_names") || command_.accept_loss ||
+                                command_.plan;
     const bool serves_views = definition.query && definition.query->serves_views && !command_.plan;
     const Json old_views = serves_views ? version_of_views(before).value_or(Json()) : Json();
     StatusOr<Json> answer = change("POST", text_in(before, "job"), "/update", dumped(body));

@@ -74,7 +74,7 @@ bool Accumulators::merge(GroupId group, std::string_view body) {
   ByteReader in(body);
   while (!in.done()) {
     const uint64_t index = in.varint();
-    if (!in.ok() || index >= all_.size() || !all_[index]->merge(group, in)) return false;
+    if (!in.ok() || !merge_part(index, group, in)) return false;
   }
   return in.ok();
 }

@@ -190,6 +190,9 @@ class Accumulators {
   void write(std::string_view key, GroupId group, PartWriter& writer, std::string* out) const;  // One or more entries.
   void write_parts(size_t index, GroupId group, PartWriter& writer) const;
   bool merge(GroupId group, std::string_view body);  // Returns false if the body of the entry is malformed.
+  bool merge_part(uint64_t index, GroupId group, ByteReader& in) {
+    return index < all_.size() && all_[index]->merge(group, in);
+  }
 
  private:
   void adopt(std::unique_ptr<Accumulator> accumulator);

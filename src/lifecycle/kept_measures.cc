@@ -1,0 +1,161 @@
+#include "lifecycle/kept_measures.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "operators/aggregate/stats/specs.h"
+#include "rows/value/convert.h"
+
+namespace rs {
+namespace {
+
+const Term* term_of_hash(uint64_t hash, Terms* terms) { return terms->make(Term::Kind::kColumn, absl::StrCat(hash)); }
+
+// A zero has one spelling, by which GuardSearch knows it. Any other constant keeps its type.
+const Term* term_of_constant(const std::string& typed, Terms* terms) {
+  rows::Arena arena;
+  const rows::Value value = rows::read_typed(typed, &arena).value_or(rows::Value());
+  const bool is_zero = value.type == rows::Type::kInteger && value.integer == 0;
+  return terms->make(Term::Kind::kLiteral, is_zero ? "0" : typed);
+}
+
+// Decides whether a term is another one with guards that change only the rows on which that one fails. It accepts fewer
+// guards than is_same_measure(), because a view must equal its query on all rows: in SQL, 1 / 0 is no error.
+class GuardSearch {
+ public:
+  bool guards(const Term& guarded, const Term& plain, bool is_divisor = false) {
+    constexpr size_t kMostPairs = 1000;  // It bounds the work and the depth. Terms that exceed it count as different.
+    if (guarded.hash == plain.hash) return true;
+    const std::vector<const Term*>&own = guarded.arguments, &other = plain.arguments;
+    if (own.empty() || ++pairs_ > kMostPairs) return false;
+    if (is_divisor && guarded.text == "nullif" && own.size() == 2 && own[1]->kind == Term::Kind::kLiteral &&
+        own[1]->text == "0")
+      return guards(*own[0], plain);
+    if (own.size() != other.size() || (guarded.text != plain.text && guarded.text != "try_" + plain.text)) return false;
+    for (size_t i = 0; i < own.size(); ++i)
+      if (!guards(*own[i], *other[i], plain.text == "//" && i == 1)) return false;
+    return true;
+  }
+
+ private:
+  size_t pairs_ = 0;
+};
+
+// Gives each slot of a program its term. Only expressions can have guards, so any other step is known by its hash.
+class ProgramTerms {
+ public:
+  ProgramTerms(const rows::Program& program, const SymbolicLines& input, Terms* terms) : terms_(*terms) {
+    const SymbolicRun run(program, input);
+    for (rows::Slot slot = 0; slot < program.slots; ++slot) slots_.push_back(term_of_hash(run.value(slot), terms));
+    rows::Program unfiltered = program;
+    std::erase_if(unfiltered.steps, [](const rows::Step& step) { return std::holds_alternative<rows::Filter>(step); });
+    selection_.push_back(term_of_hash(SymbolicRun(unfiltered, input).rows(), terms));
+    for (const rows::Step& step : program.steps) {
+      if (const auto* const compute = std::get_if<rows::Compute>(&step)) slots_.at(compute->slot) = of(compute->value);
+      if (const auto* const filter = std::get_if<rows::Filter>(&step)) selection_.push_back(of(filter->condition));
+    }
+  }
+
+  const Term* of(rows::Slot slot) const { return slots_.at(slot); }
+  const std::vector<const Term*>& selection() const { return selection_; }  // All that decides which rows exist.
+
+ private:
+  const Term* of(const rows::Expression& expression) {
+    std::vector<const Term*> nodes;
+    for (const rows::Node& node : expression.nodes) {
+      std::vector<const Term*> arguments;
+      for (const uint32_t argument : node.arguments) arguments.push_back(nodes.at(argument));
+      // Each script has its own seed, and a new one applies to the rows that are appended later.
+      if (node.kind == rows::Node::Kind::kCall && node.text.starts_with("seeded_"))
+        arguments.at(0) = of(rows::kLineSlot);
+      nodes.push_back(of(node, std::move(arguments)));
+    }
+    return nodes.back();
+  }
+
+  const Term* of(const rows::Node& node, std::vector<const Term*> arguments) {
+    using enum rows::Node::Kind;
+    if (node.kind == kColumn) return of(node.slot);
+    if (node.kind == kConstant) return term_of_constant(node.text, &terms_);
+    const std::string name = node.kind == kCall   ? node.text
+                             : node.kind == kAnd  ? "and"
+                             : node.kind == kOr   ? "or"
+                             : node.kind == kCase ? "case"
+                                                  : "coalesce";
+    return terms_.make(Term::Kind::kCall, name, std::move(arguments));
+  }
+
+  Terms& terms_;
+  std::vector<const Term*> slots_, selection_;
+};
+
+// The name of the call has the function and all its options.
+const Term* term_of_measure(Aggregation measure, const ProgramTerms& program, Terms* terms) {
+  std::vector<const Term*> arguments;
+  for (const rows::Slot slot : used_slots(StatsSpec{.aggregations = {measure}})) arguments.push_back(program.of(slot));
+  measure.argument = measure.order = 0;
+  std::ranges::fill(measure.place, 0);
+  return terms->make(Term::Kind::kCall, write_fields(measure), std::move(arguments));
+}
+
+}  // namespace
+
+bool KeptMeasures::is_complete() const { return std::ranges::count(origins, std::optional<size_t>()) == 0; }
+
+bool KeptMeasures::keeps_places() const {
+  for (size_t place = 0; place < origins.size(); ++place)
+    if (origins[place] != (place < old_count ? std::optional(place) : std::nullopt)) return false;
+  return origins.size() >= old_count;
+}
+
+// With several edges, as after a union, each term has one argument for each of them.
+MeasureTerms::MeasureTerms(const GroupGraph& graph, const Fingerprints& prints, uint32_t group) {
+  const VerbFacts facts = facts_of(graph.task(group).fold);
+  if (facts.aggregates == nullptr || facts.timing != nullptr || !graph.task(group).emit_changes) return;
+  has_exact_quantile_ = facts.aggregates->has_exact_quantile();
+  std::vector<const Term*> inputs;
+  std::vector<std::vector<const Term*>> measures(facts.aggregates->aggregations.size());
+  for (const GroupEdge* edge : graph.edges_into(group)) {
+    const StatsSpec& spec = *facts_of(edge->output->combine).aggregates;
+    const ProgramTerms program(spec.program, prints.lines_of(*edge), &terms_);
+    std::vector<const Term*> keys;
+    for (const rows::Slot key : spec.keys) keys.push_back(program.of(key));
+    inputs.push_back(terms_.make(Term::Kind::kCall, "where", program.selection()));
+    inputs.push_back(terms_.make(Term::Kind::kCall, spec.simple_verb ? "simple by" : "by", std::move(keys)));
+    for (size_t place = 0; place < measures.size(); ++place)
+      measures[place].push_back(term_of_measure(spec.aggregations.at(place), program, &terms_));
+  }
+  input_ = terms_.make(Term::Kind::kCall, "input", std::move(inputs));
+  for (std::vector<const Term*>& each : measures)
+    measures_.push_back(terms_.make(Term::Kind::kCall, "measure", std::move(each)));
+}
+
+// Of two equal measures, the later one may have been added without the earlier rows, so a measure prefers its place.
+std::optional<size_t> MeasureTerms::origin_of(size_t place, const MeasureTerms& old) const {
+  const Term& measure = *measures_[place];
+  for (const bool is_exact : {true, false}) {
+    const auto matches = [&](const Term* other) {
+      return is_exact ? other->hash == measure.hash : GuardSearch().guards(measure, *other);
+    };
+    if (place < old.measures_.size() && matches(old.measures_[place])) return place;
+    if (const auto found = std::ranges::find_if(old.measures_, matches); found != old.measures_.end())
+      return static_cast<size_t>(found - old.measures_.begin());
+  }
+  return std::nullopt;
+}
+
+// Exact quantiles share their parts, so those cannot move.
+std::optional<KeptMeasures> MeasureTerms::kept_from(const MeasureTerms& old) const {
+  if (input_ == nullptr || old.input_ == nullptr || !GuardSearch().guards(*input_, *old.input_)) return std::nullopt;
+  KeptMeasures kept{{}, old.measures_.size()};
+  for (size_t place = 0; place < measures_.size(); ++place) kept.origins.push_back(origin_of(place, old));
+  const bool can_move = kept.is_complete() && !old.has_exact_quantile_;
+  if (measures_.empty() || old.measures_.empty() || !(kept.keeps_places() || can_move)) return std::nullopt;
+  return kept;
+}
+
+bool fill_replaces_state(const TaskSpec& task) { return facts_of(task.fold).aggregates != nullptr; }
+
+}  // namespace rs
