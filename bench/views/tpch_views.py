@@ -32,7 +32,7 @@ from bench.sql.tpch_queries import PARAMETERS, generated, queries
 from bench.views.tpch_changes import Tables
 from bench.views.tpch_engines import Differential, Job
 from bench.views.tpch_report import Race, by_query, growth, remarks, shares, summary
-from bench.views.tpch_runs import PHASES, Outcome, Run, Schedule, script_of
+from bench.views.tpch_runs import PHASES, Outcome, Run, Schedule, script_of, tables_of
 from harness.checks import check
 from harness.paths import ROOT
 from harness.releases import release_binary
@@ -250,6 +250,21 @@ def spill(options: argparse.Namespace) -> Result:
                            remarks({name: free[name] | race[name] for name in free})], {"without a limit": free, "limited": race})
 
 
+def bound(options: argparse.Namespace) -> Result:
+    """What the tables of each query cost without that query"""
+    session: Session = options.session
+
+    def without_query(contestant: str, query: str, trial: Trial) -> Trial:
+        tables = tables_of([session.queries[query]])  # A job gets the tables that its text names, also in a comment.
+        count = f"SELECT count(*) AS n FROM {tables[0]} /* from {', '.join(tables)} */"
+        return dataclasses.replace(trial, views=((query, count),)) if contestant == OURS else trial
+    paragraphs = ["This build only counts the rows of one table, while the baseline computes the whole query."]
+    races = {scale: session.race(session.alone(scale), adjusted=without_query) for scale in options.sizes}
+    for scale, race in races.items():
+        paragraphs += [session.heading(scale), shares(race, ["load", "batch", "restart", "disk"]), remarks(race)]
+    return session.result(paragraphs, {f"{scale:g}": race for scale, race in races.items()})
+
+
 def differential(options: argparse.Namespace) -> Result:
     """Eight of the queries, against differential dataflow"""
     session: Session = options.session
@@ -269,7 +284,7 @@ def phases_of(text: str) -> tuple[str, ...]:
 
 
 def main() -> int:
-    parser = command_line("tpch-views", __doc__, [alone, together, idle, order, spill, differential])
+    parser = command_line("tpch-views", __doc__, [alone, together, idle, order, spill, bound, differential])
     parser.add_argument("--baseline", metavar="BINARY|none", help=f"the binary to compare with (release {RELEASE})")
     parser.add_argument("--peer", type=absolute, metavar="BINARY", help="a build of bench/peers/tpch_differential")
     parser.add_argument("--queries", type=lambda text: list(map(int, text.split(","))), metavar="1,2")
