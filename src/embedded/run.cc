@@ -342,7 +342,8 @@ class EmbeddedRun {
         stored_plan.definition && !is_stream && !finished_ && !has_same_scripts(*stored_plan.definition, site_.job);
     const Graph& stored = stored_plan.graph;
     updates_ = options_.update && ((now != recorded && !rescales) || rewords || options_.history == History::kReplay ||
-                                   !check_same_bound(options_, record_).ok() || !inputs_.respelled().empty());
+                                   !check_same_bound(options_, record_).ok() || !inputs_.respelled().empty() ||
+                                   !options_.former_names.empty());
     if (updates_ && is_stream) return update_refused("a job that reads a pipe cannot be updated");
     const bool has_other_ends =
         now.sources != recorded.sources || serves_views(stored) || options_.history == History::kReplay;

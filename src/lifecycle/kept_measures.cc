@@ -151,6 +151,8 @@ std::optional<KeptMeasures> MeasureTerms::kept_from(const MeasureTerms& old) con
   if (input_ == nullptr || old.input_ == nullptr || !GuardSearch().guards(*input_, *old.input_)) return std::nullopt;
   KeptMeasures kept{{}, old.measures_.size()};
   for (size_t place = 0; place < measures_.size(); ++place) kept.origins.push_back(origin_of(place, old));
+  if (!kept.is_complete() && kept.origins.size() > kept.old_count)  // All that follow the old ones then start empty.
+    std::fill(kept.origins.begin() + static_cast<std::ptrdiff_t>(kept.old_count), kept.origins.end(), std::nullopt);
   const bool can_move = kept.is_complete() && !old.has_exact_quantile_;
   if (measures_.empty() || old.measures_.empty() || !(kept.keeps_places() || can_move)) return std::nullopt;
   return kept;

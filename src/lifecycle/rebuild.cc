@@ -14,6 +14,7 @@
 #include "connectors/table_shape.h"
 #include "engine/framed/operator_work.h"
 #include "engine/source/input_slots.h"
+#include "lifecycle/continued_gates.h"
 #include "lifecycle/fingerprint.h"
 #include "lifecycle/kept_measures.h"
 #include "lifecycle/lost_history.h"
@@ -54,12 +55,6 @@ GatedLines lines_of_sink(const GroupGraph& graph, uint32_t sink) {
 
 bool is_result_sink(const TaskSpec& task) { return task.sink && !task.sink->refused && !is_view_sink(task); }
 
-std::string sink_name(const TaskSpec& task) {
-  const SinkSpecPhysical& sink = task.sink.value();
-  if (sink.path.empty()) return "standard output";
-  return "the sink " + (sink.mode == SinkMode::kToken ? sink.connector + ":" : "") + sink.path;
-}
-
 // `inputs` is that of JobChange. A replayed input takes a new slot, as an added one does.
 void assign_slots(const Graph& before, const Origins& inputs, const std::set<uint32_t>& replayed, Graph* after) {
   std::vector<uint32_t>& slots = after->input_slots = {};
@@ -73,38 +68,6 @@ void assign_slots(const Graph& before, const Origins& inputs, const std::set<uin
   if (after->dropped_inputs.empty() && std::ranges::is_sorted(slots) && next == slot_count(before) &&
       before.input_slots.empty())
     slots.clear();
-}
-
-// A restored job counts its layouts anew, so a new id must also depend on those that are taken.
-uint64_t sum_of_gated_ids(const GroupGraph& graph) {
-  uint64_t sum = 0;
-  for (uint32_t group = 0; group < graph.size(); ++group)
-    if (const weighted::Gate* const gate = weighted::gate_of(graph.task(group)))
-      for (const weighted::GatedSink& sink : gate->sinks) sum += sink.id;
-  return sum;
-}
-
-// A gate continues the one that has held the lines of any of its sinks, and knows those by their former ids.
-Status continue_gates(const GroupGraph& before, const GroupGraph& groups, uint32_t layout, Origins* origins,
-                      Graph* after) {
-  for (uint32_t group = 0; group < groups.size(); ++group) {
-    const std::optional<uint32_t> origin = (*origins)[group];
-    if (groups.task(group).sink && origin && before.gate_of(*origin) && !groups.gate_of(group))
-      return update_refused(sink_name(groups.task(group)) + " cannot switch from changing rows to appended rows");
-    const weighted::Gate* const planned = weighted::gate_of(groups.task(group));
-    if (planned == nullptr) continue;
-    weighted::Gate gate = *planned;
-    (*origins)[group].reset();
-    for (size_t place = 0; const uint32_t sink : groups.sinks_of_gate(group)) {
-      const std::optional<uint32_t> old_sink = (*origins)[sink], old = old_sink ? before.gate_of(*old_sink) : old_sink;
-      uint32_t& id = gate.sinks[place++].id;
-      id = old ? weighted::gate_of(before.task(*old))->sinks.at(before.place_in_gate(*old_sink)).id
-               : static_cast<uint32_t>(hash64(absl::StrCat(id, "/", layout, "/", sum_of_gated_ids(before))));
-      if (old) (*origins)[group] = old;
-    }
-    after->tasks[groups.tasks(group)[0].value].fold = weighted::gate_verb(std::move(gate));
-  }
-  return Ok();
 }
 
 JobChange with_filled_joins(const Graph& before, const Graph& after, JobChange change) {
@@ -165,7 +128,7 @@ std::vector<std::set<std::string>> readers_of_groups(const GroupGraph& graph,
   for (size_t place = 0; place < views.size(); ++place)
     add(graph.edges_of_view(place), kViewPrefix + views[place].name);
   for (uint32_t group = 1; group < graph.size(); ++group)
-    if (is_result_sink(graph.task(group))) add(graph.edges_of_sink(group), sink_name(graph.task(group)));
+    if (is_result_sink(graph.task(group))) add(graph.edges_of_sink(group), name_of_sink(graph.task(group)));
   return readers;
 }
 
@@ -235,7 +198,7 @@ class Rebuild {
       if (std::ranges::none_of(old_.edges_of_sink(*origin), is_replayed)) continue;
       if (lines_of_sink(new_, sink) == GatedLines::kOrdered || !gap_of_result(*origin).slots.empty())
         return make_error(ErrorId::kUpdateRefused,
-                          "a replay would write rows twice to " + sink_name(new_.task(sink)) +
+                          "a replay would write rows twice to " + name_of_sink(new_.task(sink)) +
                               ", because those that it has got cannot be taken back",
                           {{"next", other_output_advice(new_.task(sink))}});
     }
@@ -249,8 +212,10 @@ class Rebuild {
     std::vector<RebuiltResult> results;
     for (uint32_t sink = 1, place = 0; sink < new_.size(); ++sink) {
       const TaskSpec& task = new_.task(sink);
-      if (!task.sink || task.sink->refused || !options_.unnamed_sinks.contains(place++)) continue;
-      const auto found = changed_.find(is_view_sink(task) ? kViewPrefix + task.sink->path : sink_name(task));
+      if (!task.sink || task.sink->refused) continue;
+      // A renaming rewrites the statements that read its view, so a changed statement then says nothing.
+      if (!options_.unnamed_sinks.contains(place++) && options_.former_names.empty()) continue;
+      const auto found = changed_.find(is_view_sink(task) ? kViewPrefix + task.sink->path : name_of_sink(task));
       if (found != changed_.end()) results.push_back(rebuilt_result(found->first, found->second, kept));
     }
     return results;
@@ -299,6 +264,15 @@ class Rebuild {
     return std::ranges::find_first_of(readers_[group], old_readers_[old]) != readers_[group].end();
   }
 
+  // A view that reads two results shares both their states, so only all readers together tell which is the group's own.
+  bool has_all_readers(uint32_t group, uint32_t old) const {
+    const auto is_new_or_had_it = [&](const std::string& reader) {
+      const auto had_reader = [&reader](const std::set<std::string>& readers) { return readers.contains(reader); };
+      return had_reader(old_readers_[old]) || std::ranges::none_of(old_readers_, had_reader);
+    };
+    return shares_reader(group, old) && std::ranges::all_of(readers_[group], is_new_or_had_it);
+  }
+
   // States with one fingerprint can differ in their random values and times to live, so each result keeps its own.
   void match_state(uint32_t group) {
     const TaskSpec& task = new_.task(group);
@@ -315,19 +289,23 @@ class Rebuild {
       best_rank = std::max(best_rank, rank);
     }
     const bool is_complete = same && (best_rank > 0 || old_.task(*same).missed_slots.empty());
-    if (!is_complete) match_measures(group);
+    if (fill_replaces_state(task) && !(same && has_all_readers(group, *same))) match_measures(group, !is_complete);
   }
 
-  // A result may keep the measures of its own state. A sink may also add some to the state of another one.
-  void match_measures(uint32_t group) {
+  // A result keeps the measures of its own state. A sink may also add some to the state of another one.
+  void match_measures(uint32_t group, bool may_add) {
     const MeasureTerms terms(new_, prints_, group);
-    for (uint32_t old = 1; old < old_.size() && fill_replaces_state(new_.task(group)); ++old) {
-      const bool is_own = shares_reader(group, old);
-      if (!is_own && (!view_after(group).empty() || changed_measures_.contains(group))) continue;
+    for (uint32_t old = 1; old < old_.size(); ++old) {
+      if (old_prints_.of_group(old) == prints_.of_group(group) ||
+          (!shares_reader(group, old) && !view_after(group).empty()))
+        continue;
       const std::optional<KeptMeasures> kept = terms.kept_from(MeasureTerms(old_, old_prints_, old));
-      if (!kept || (kept->is_complete() ? !is_own : options_.history == History::kReplay)) continue;
+      if (!kept ||
+          !(kept->is_complete() ? has_all_readers(group, old) : may_add && options_.history != History::kReplay))
+        continue;
       change_->groups[group] = old;
       changed_measures_[group] = *kept;
+      if (has_all_readers(group, old)) return;
     }
   }
 
@@ -448,7 +426,7 @@ class Rebuild {
       const auto found = std::ranges::find(after.columns, old.name, &TableShape::Column::name);
       return found != after.columns.end() && found->type == old.type;
     };
-    const std::string name = sink_name(new_.task(sink));
+    const std::string name = name_of_sink(new_.task(sink));
     const bool is_table = new_.task(sink).sink->connector == "postgres" && before.has_signs && after.has_signs;
     if (!is_table || before.key != after.key || before.open != after.open ||
         !std::ranges::all_of(before.columns, stays))
@@ -466,7 +444,7 @@ class Rebuild {
   Status plan_sink(uint32_t sink) {
     const std::optional<uint32_t> origin = change_->groups[sink];
     const GroupEdges edges = new_.edges_of_sink(sink);
-    const std::string name = sink_name(new_.task(sink));
+    const std::string name = name_of_sink(new_.task(sink));
     if (origin && old_prints_.of_edges(old_.edges_of_sink(*origin)) == prints_.of_edges(edges)) return Ok();
     const bool only_appends = lines_of_sink(new_, sink) == GatedLines::kOrdered;
     if (origin) changed_[name] = {old_.edges_of_sink(*origin), edges, only_appends};
@@ -695,10 +673,6 @@ StatusOr<std::vector<std::string>> other_choices(const ComparedJob& before, cons
 
 StatusOr<JobChange> rebuild_job(const ComparedJob& before, const JobIdentity& identity, const ChangeOptions& options,
                                 Graph* after) {
-  // A renaming rewrites the statements that read its view, so their results would count as named (V7).
-  if (!options.former_names.empty() && options.history != History::kAsk)
-    return make_error(ErrorId::kUpdateRefused, "RENAME cannot be part of one change with WITH DATA or WITH NO DATA",
-                      {{"next", "send the statements one by one"}});
   const Graph planned = *after;
   RS_ASSIGN_OR_RETURN(rebuild, plan_rebuild(before, identity, options, after));
   if (!rebuild.need.empty()) {
@@ -782,8 +756,8 @@ StatusOr<JobChange> continue_job(const ComparedJob& before, const JobIdentity& i
   if (!rebuilds && options.history == History::kReplay)
     return make_error(ErrorId::kUpdateRefused, "only a job with views or changing results can replay its input",
                       {{"next", "omit --replay, or start over with --fresh"}});
-  if (rebuilds &&
-      (options.history == History::kReplay || !options.unreadable_inputs.empty() || !has_same_work(before, next)))
+  if (rebuilds && (options.history == History::kReplay || !options.unreadable_inputs.empty() ||
+                   !options.former_names.empty() || !has_same_work(before, next)))
     return rebuild_job(before, identity, options, after);
   after->input_slots = before.graph.input_slots;
   after->dropped_inputs = before.graph.dropped_inputs;

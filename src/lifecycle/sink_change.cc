@@ -136,4 +136,11 @@ void list_limits(const Graph& before, const Graph& after, std::vector<std::strin
   if (!quarantines_lines(before) && quarantines_lines(after)) lines->emplace_back("quarantine bad lines");
   if (!before.source.skip_missing && after.source.skip_missing) lines->emplace_back("skip missing input");
 }
+
+std::string name_of_sink(const TaskSpec& task) {
+  const SinkSpecPhysical& sink = task.sink.value();
+  if (sink.path.empty()) return "standard output";
+  return "the sink " + (sink.mode == SinkMode::kToken ? sink.connector + ":" : "") + sink.path;
+}
+
 }  // namespace rs

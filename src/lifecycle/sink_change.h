@@ -16,4 +16,5 @@ Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChang
 
 void list_limits(const Graph& before, const Graph& after, std::vector<std::string>* lines);
 
+std::string name_of_sink(const TaskSpec& task);  // For messages.
 }  // namespace rs
