@@ -61,11 +61,7 @@ class Backend final : Client {
 
   // Returns the error of which the client has not been told yet.
   Status serve(bool is_session) {
-    const auto report_work = [out = std::shared_ptr(io::std_out()), pid = io::own_pid()](int64_t begun_ns,
-                                                                                         int64_t allowed_ns) {
-      out->append(pgwire::encode_backend_report({pid, begun_ns, allowed_ns})).IgnoreError();
-    };
-    report_work(0, 0);
+    RS_ASSIGN_OR_RETURN(report_work, pgwire::announce_backend());
     RS_ASSIGN_OR_RETURN(database,
                         Database::open(start_.database, {file_.get(), clock_.get(), random_.get(), directory_.get(),
                                                          start_.temp_directory, io::caught_interrupts, start_.directory,
