@@ -238,6 +238,8 @@ struct Rules {
   bool logs_results_once = true;
   // The operators on a new job's changing rows run in one task, unless the job asks for parallel tasks.
   bool has_circuits = true;
+  // In a live job with views, the failure of one view or table does not stop the others.
+  bool isolates_failures = true;
   // Changing tables and served views keep their rows in binary (rows/formats/binary_row.h).
   bool has_binary_rows = true;
   // A state stores its plan, and can therefore be repaired.

@@ -36,12 +36,19 @@ Status check_history(std::string_view value) {
                     {{"next", "use on or timed"}});
 }
 
+Status check_on_error(std::string_view value) {
+  if (value == "quarantine") return Ok();
+  return make_error(ErrorId::kBadValue, "on_error=" + std::string(value) + ": invalid value",
+                    {{"next", "use quarantine, or remove the setting"}});
+}
+
 constexpr Setting kSourceChangeSettings[] = {
     {"changes", "on|upserts|debezium|weights|events", "the rows are changes of a table", check_change_format<false>},
     {"key", "COLUMN,...", "with changes=, the columns that identify a row", check_change_key},
     {"key_types", "COLUMN:TYPE,...", "with key=, the types by which its columns are compared", check_key_types},
     {"history", "on|timed",
      "with changes=, each change is an appended row, with the column __change; timed adds __deleted_at", check_history},
+    {"on_error", "quarantine", "in a job that serves views, a bad line is set aside", check_on_error},
 };
 constexpr Setting kSinkChangeSettings[] = {
     {"changes", "weights|upserts", "how rows are taken back", check_change_format<true>},

@@ -13,6 +13,7 @@
 #include "connectors/reading_order.h"
 #include "connectors/sampled_output.h"
 #include "connectors/stream/stream_source.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {
@@ -81,16 +82,11 @@ std::string position_of_input(const std::string& position, size_t input) {
   return is_read && input < joined.inputs.size() ? joined.inputs[input] : "";
 }
 
-JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : context_(context) {
+JoinedSource::JoinedSource(const SourceContext& context, Open open) : context_(context), open_(std::move(open)) {
   const Graph& graph = context.graph;
   RS_CHECK(graph.inputs() > 1 && graph.inputs() <= kMaxInputs, "Split::file can name each input");
   const bool has_join = std::ranges::any_of(graph.tasks, [](const TaskSpec& task) { return task.right_from > 0; });
-  const auto open_input = [&](size_t number) {
-    Input& input = *inputs_[number];
-    input.source = open({input.graph, context.task, context.incarnation, context.clock, context.directory,
-                         context.stream, &input.counters, context.woken, context.note, context.resent,
-                         traits_.sequential, context.waits, &graph, number, &shared_, context.schedule});
-  };
+  traits_.sequential = graph.isolates_failures;  // I3: a line must fail before its epoch is recorded.
   bool has_no_traits = true;
   for (size_t i = 0; i < graph.inputs(); ++i) {
     Input& input = *inputs_.emplace_back(std::make_unique<Input>());
@@ -132,6 +128,67 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
   }
 }
 
+void JoinedSource::open_input(size_t number) {
+  Input& input = *inputs_[number];
+  const auto waits =
+      context_.graph.isolates_failures ? std::bind_front(&JoinedSource::note_outage, this, number) : context_.waits;
+  input.source = open_({input.graph, context_.task, context_.incarnation, context_.clock, context_.directory,
+                        context_.stream, &input.counters, context_.woken, context_.note, context_.resent,
+                        traits_.sequential, waits, &context_.graph, number, &shared_, context_.schedule});
+}
+
+// The task waits for as long as any input does.
+void JoinedSource::note_outage(size_t input, const std::string& cause) {
+  const uint64_t companions = inputs_[input]->source != nullptr ? companions_of(input) : uint64_t{1} << input;
+  std::string any;
+  for (size_t i = 0; i < inputs_.size(); ++i) {
+    if ((companions >> i & 1) != 0) inputs_[i]->state.outage = cause;
+    if (any.empty()) any = inputs_[i]->state.outage;
+  }
+  if (context_.waits) context_.waits(any);
+}
+
+uint64_t JoinedSource::companions_of(size_t input) const {
+  uint64_t inputs = 0;
+  for (size_t i = 0; i < inputs_.size(); ++i)
+    if (inputs_[i]->source != nullptr && inputs_[i]->source->connection() == inputs_[input]->source->connection())
+      inputs |= uint64_t{1} << i;
+  return inputs;
+}
+
+// All connectors are closed first, because a server may allow only one connection for their position.
+Status JoinedSource::reopen(uint64_t inputs, std::span<const LoggedSource> records) {
+  RS_ASSIGN_OR_RETURN(parts, divide(records));
+  std::vector<size_t> numbers;
+  for (size_t i = 0; i < inputs_.size(); ++i)
+    if ((inputs >> i & 1) != 0) numbers.push_back(i);
+  for (const size_t i : numbers) {
+    Input& input = *inputs_[i];
+    if (!input.state.outage.empty()) note_outage(i, "");
+    std::erase_if(shared_, [&input](const auto& each) { return each.second.get() == input.source->connection(); });
+    input.ended = false;
+  }
+  for (const size_t i : numbers) inputs_[i]->source.reset();
+  for (const size_t i : numbers) open_input(i);
+  std::erase_if(unacknowledged_, [&](const Split& split) {
+    return split.number >= recorded_below_ && (inputs >> input_of_file(split.file) & 1) != 0;
+  });
+  const uint64_t acknowledged_below = unacknowledged_.empty() ? UINT64_MAX : unacknowledged_.front().number;
+  for (const size_t i : numbers) {
+    RS_RETURN_IF_ERROR(inputs_[i]->source->restore(parts[i]));
+    for (const LoggedSource& logged : parts[i])
+      for (const Split& split : logged.record.shares.at(0).splits)
+        if (split.number < acknowledged_below) inputs_[i]->source->acknowledge(split);
+  }
+  return Ok();
+}
+
+bool JoinedSource::has_paused_input() const {
+  for (size_t input = 0; input < inputs_.size(); ++input)
+    if (is_paused(input) && !is_input_done(input)) return true;
+  return false;
+}
+
 Split JoinedSource::within_input(Split split) {
   split.file = file_in_input(split.file);
   return split;
@@ -142,7 +199,8 @@ Source& JoinedSource::source_of(uint32_t file) const {
   return *inputs_[input_of_file(file)]->source;
 }
 
-Status JoinedSource::restore(std::span<const LoggedSource> records) {
+// Returns the records as each input would have written them alone.
+StatusOr<std::vector<std::vector<LoggedSource>>> JoinedSource::divide(std::span<const LoggedSource> records) const {
   std::vector<std::vector<LoggedSource>> parts(inputs_.size());
   const auto damaged = [] {
     return make_error(ErrorId::kStateDamaged, "could not read the saved positions of the job's inputs");
@@ -165,12 +223,19 @@ Status JoinedSource::restore(std::span<const LoggedSource> records) {
       for (const Split& split : record.shares[reader].splits) {
         if (input_of_file(split.file) >= position.inputs.size()) return damaged();
         parts[input_of_file(split.file)].back().record.shares[reader].splits.push_back(within_input(split));
-        next_number_ = std::max(next_number_, split.number + 1);
-        unacknowledged_.push_back(split);
       }
     }
   }
+  return parts;
+}
+
+Status JoinedSource::restore(std::span<const LoggedSource> records) {
+  RS_ASSIGN_OR_RETURN(parts, divide(records));
+  for (const LoggedSource& logged : records)
+    for (const SourceShare& share : logged.record.shares)
+      unacknowledged_.insert(unacknowledged_.end(), share.splits.begin(), share.splits.end());
   std::ranges::sort(unacknowledged_, {}, &Split::number);
+  if (!unacknowledged_.empty()) recorded_below_ = next_number_ = unacknowledged_.back().number + 1;
   for (size_t i = 0; i < inputs_.size(); ++i) RS_RETURN_IF_ERROR(inputs_[i]->source->restore(parts[i]));
   return Ok();
 }
@@ -178,8 +243,10 @@ Status JoinedSource::restore(std::span<const LoggedSource> records) {
 StatusOr<int64_t> JoinedSource::discover() {
   int64_t earliest_ns = kNever;
   for (size_t i = 0; i < inputs_.size(); ++i) {
-    if (is_input_done(i) && !inputs_[i]->source->traits().partitioned) continue;
-    RS_ASSIGN_OR_RETURN(next_ns, inputs_[i]->source->discover());
+    if (is_paused(i) || (is_input_done(i) && !inputs_[i]->source->traits().partitioned)) continue;
+    StatusOr<int64_t> found = inputs_[i]->source->discover();
+    inputs_[i]->state.has_failed = !found.ok();
+    RS_ASSIGN_OR_RETURN(next_ns, std::move(found));
     earliest_ns = std::min(earliest_ns, next_ns);
   }
   add_up_counters();
@@ -187,6 +254,7 @@ StatusOr<int64_t> JoinedSource::discover() {
 }
 
 void JoinedSource::add_up_counters() {
+  for (const auto& input : inputs_) input->state.lag_bytes = input->counters.lag_bytes.get();
   for (const auto member : {&TaskCounters::lag_bytes, &TaskCounters::expiring_bytes, &TaskCounters::skipped_bytes}) {
     uint64_t sum = 0;
     for (const auto& input : inputs_) sum += (input->counters.*member).get();
@@ -200,45 +268,50 @@ void JoinedSource::add_up_counters() {
 std::vector<size_t> JoinedSource::reading_order(size_t reader) {
   std::vector<size_t> order;
   for (size_t i = 0; i < inputs_.size(); ++i)
-    if (!is_input_done(i)) order.push_back(i);
+    if (!is_input_done(i) && !is_paused(i)) order.push_back(i);
   std::ranges::sort(order, {}, [&](size_t i) {
     const Input& input = *inputs_[i];
     return std::tuple(awaits_tables(i), input.size, input.has_clocks != clocks_first_, input.levels[reader],
                       input.offered_bytes, i);
   });
-  if (!order.empty() && inputs_[order[0]]->size != UINT64_MAX) order.resize(1);
+  if (!order.empty() && inputs_[order[0]]->size != UINT64_MAX && !is_unavailable(order[0])) order.resize(1);
   return order;
 }
 
 // Events that were read before their table would only wait in the state of the temporal join.
 bool JoinedSource::awaits_tables(size_t input) const {
-  return std::ranges::any_of(inputs_[input]->tables,
-                             [this](size_t table) { return !inputs_[table]->was_current && !is_input_done(table); });
+  return std::ranges::any_of(inputs_[input]->tables, [this](size_t table) {
+    return !inputs_[table]->was_current && !is_input_done(table) && !is_unavailable(table);
+  });
 }
 
 StatusOr<Offer> JoinedSource::poll_input(size_t index, const Demand& demand) {
   Input& input = *inputs_[index];
   const size_t readers = input.levels.size();
   Demand own{.bytes = demand.bytes,
-             .lines = demand.lines,
+             .lines = input.source->is_within_batch() ? demand.lines : std::min(demand.lines, input.state.lines_left),
              .reader = (demand.reader + readers - index % readers) % readers,  // See reader_of_file().
              .number = next_number_};
   if (demand.watermark_of && input.has_clocks)
     own.watermark_of = [&demand, index](uint32_t, uint64_t id) {
       return demand.watermark_of(static_cast<uint32_t>(index), joined_id(index, id));
     };
-  RS_ASSIGN_OR_RETURN(offer, input.source->poll(own));
+  StatusOr<Offer> polled = input.source->poll(own);
+  input.state.has_failed = !polled.ok();
+  RS_ASSIGN_OR_RETURN(offer, std::move(polled));
   input.ended = offer.kind == Offer::Kind::kEnd || offer.last;
   if (offer.kind != Offer::Kind::kSplit) return offer;
   RS_CHECK(input_of_file(offer.file) == 0, "the number of a file leaves room for the input");
   if (own.watermark_of)
     input.levels[demand.reader] =
         own.watermark_of(0, input.source->partition_of({0, offer.file, offer.begin, offer.end}));
+  if (uint64_t& left = input.state.lines_left; left != UINT64_MAX)
+    left -= std::min<uint64_t>(left, count_newlines(offer.lines));
   input.offered_bytes += offer.end - offer.begin;
   clocks_first_ = !input.has_clocks;
   offer.file = file_of_input(index, offer.file);
   unacknowledged_.push_back({next_number_++, offer.file, offer.begin, offer.end});
-  offer.last = offer.last && reading_order(demand.reader).empty();
+  offer.last = offer.last && reading_order(demand.reader).empty() && !has_paused_input();
   return offer;
 }
 
@@ -246,7 +319,7 @@ StatusOr<Offer> JoinedSource::poll(const Demand& demand) {
   RS_CHECK(demand.reader < context_.graph.sources.size(), "a split goes to a source task");
   for (size_t input = 0; input < inputs_.size(); ++input)
     if (inputs_[input]->source->is_within_batch()) return poll_input(input, demand);
-  Offer nothing{.kind = Offer::Kind::kEnd};
+  Offer nothing{.kind = has_paused_input() ? Offer::Kind::kWait : Offer::Kind::kEnd};
   for (const size_t input : reading_order(demand.reader)) {
     if (awaits_tables(input)) continue;
     RS_ASSIGN_OR_RETURN(offer, poll_input(input, demand));
@@ -266,25 +339,32 @@ bool JoinedSource::is_caught_up() const {
   bool waits = false;
   for (size_t i = 0; i < inputs_.size(); ++i) {
     if (is_input_done(i)) continue;
-    if (!inputs_[i]->source->is_caught_up()) return false;
+    if (!is_paused(i) && !inputs_[i]->source->is_caught_up()) return false;
     waits = true;
   }
   return waits;
 }
 
+bool JoinedSource::is_current(size_t input) {
+  return is_input_done(input) || (!is_paused(input) && inputs_[input]->source->is_current(0));
+}
+
+// I4: the job does not wait for an input that has stopped or cannot be reached, unless no other one can be reached.
 bool JoinedSource::is_filled() {
   bool has_live_input = false, are_all_filled = true;
   for (size_t i = 0; i < inputs_.size(); ++i) {
+    State& state = inputs_[i]->state;
     if (is_input_done(i)) continue;
-    inputs_[i]->is_filled = inputs_[i]->is_filled || inputs_[i]->source->is_filled();
-    has_live_input = true;
-    are_all_filled &= inputs_[i]->is_filled;
+    state.is_filled = state.is_filled || (!is_paused(i) && inputs_[i]->source->is_filled());
+    has_live_input |= state.is_filled || state.outage.empty();
+    are_all_filled &= state.is_filled || is_unavailable(i);
   }
   return has_live_input && are_all_filled;
 }
 
 bool JoinedSource::has_moved() const {
-  return std::ranges::any_of(inputs_, [](const auto& input) { return input->source->has_moved(); });
+  return std::ranges::any_of(
+      inputs_, [](const auto& input) { return input->state.lines_left > 0 && input->source->has_moved(); });
 }
 
 bool JoinedSource::is_within_batch() const {
@@ -305,6 +385,8 @@ size_t JoinedSource::splits_left(size_t most) const {
 void JoinedSource::partitions(const std::function<void(const PartitionInfo&)>& each) {
   for (uint32_t i = 0; i < inputs_.size(); ++i) {
     if (!inputs_[i]->has_clocks) continue;
+    // I3: an input that has stopped is never idle.
+    if (is_paused(i)) each({.id = kUnlistedPartitions, .input = i, .name = "a table that has stopped"});
     inputs_[i]->source->partitions([&each, i](PartitionInfo partition) {
       partition.id = joined_id(i, partition.id);
       partition.input = i;
@@ -316,6 +398,7 @@ void JoinedSource::partitions(const std::function<void(const PartitionInfo&)>& e
 // The inputs write their complete positions at different times, so they are made to write one together now and then.
 std::string JoinedSource::position() {
   JoinedPosition position{.complete = true};
+  recorded_below_ = next_number_;
   for (const auto& input : inputs_) {
     if (bytes_until_complete_ == 0) input->source->require_complete_position();
     position.complete &= input->source->is_complete(position.inputs.emplace_back(input->source->position()));

@@ -13,18 +13,19 @@ namespace rs {
 // Returns one input's part of a recorded position. It is empty if the job did not have that input yet.
 std::string position_of_input(const std::string& position, size_t input);
 
-class JoinedSource final : public Source {
+class JoinedSource final : public Source, SeparateInputs {
  public:
   using Open = std::function<std::unique_ptr<Source>(const SourceContext&)>;
-  JoinedSource(const SourceContext& context, const Open& open);
+  JoinedSource(const SourceContext& context, Open open);
 
   SourceTraits traits() const override { return traits_; }
+  SeparateInputs* separate_inputs() override { return context_.graph.isolates_failures ? this : nullptr; }
   Status restore(std::span<const LoggedSource> records) override;
   StatusOr<int64_t> discover() override;
   StatusOr<Offer> poll(const Demand& demand) override;
   bool is_caught_up() const override;
   bool is_filled() override;
-  bool is_current(size_t input) override { return is_input_done(input) || inputs_[input]->source->is_current(0); }
+  bool is_current(size_t input) override;
   bool has_moved() const override;
   bool is_within_batch() const override;
   bool is_acknowledging() const override;
@@ -61,12 +62,23 @@ class JoinedSource final : public Source {
     std::unique_ptr<Source> source;
     bool has_clocks = false;
     uint64_t size = UINT64_MAX;  // Orders the finite inputs of known size without clocks, which are read first.
-    bool ended = false, is_filled = false;
+    State state;
+    bool ended = false;
     bool was_current = false;
     std::vector<size_t> tables;  // The inputs that must have been current once before this one is read.
     uint64_t offered_bytes = 0;
     std::vector<int64_t> levels;  // For each reader: the watermark of the last partition that it was offered.
   };
+  State& state_of(size_t input) override { return inputs_[input]->state; }
+  uint64_t companions_of(size_t input) const override;
+  Status reopen(uint64_t inputs, std::span<const LoggedSource> records) override;
+
+  void open_input(size_t number);
+  void note_outage(size_t input, const std::string& cause);
+  StatusOr<std::vector<std::vector<LoggedSource>>> divide(std::span<const LoggedSource> records) const;
+  bool is_paused(size_t input) const { return inputs_[input]->state.lines_left == 0; }
+  bool is_unavailable(size_t input) const { return is_paused(input) || !inputs_[input]->state.outage.empty(); }
+  bool has_paused_input() const;
   static Split within_input(Split split);
   Source& source_of(uint32_t file) const;
   std::vector<size_t> reading_order(size_t reader);
@@ -75,11 +87,13 @@ class JoinedSource final : public Source {
   void add_up_counters();
 
   const SourceContext context_;
+  const Open open_;
   std::map<std::string, std::shared_ptr<void>> shared_;
   std::vector<std::unique_ptr<Input>> inputs_;  // Their sources refer to their other members.
   SourceTraits traits_;
   std::deque<Split> unacknowledged_;  // By number.
   uint64_t next_number_ = 0;          // The one that the pacer gives to the next split.
+  uint64_t recorded_below_ = 0;       // The splits with lower numbers were offered before the last position.
   size_t bytes_until_complete_ = 0;   // So many bytes of positions may follow the last complete one.
   bool clocks_first_ = false;         // Inputs with clocks take turns with live inputs that have none.
 };

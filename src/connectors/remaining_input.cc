@@ -142,7 +142,7 @@ StatusOr<RemainingInput> remaining_input(const SourceAddress& source, const Reso
 
 bool is_harmless_setting(std::string_view setting) {
   return setting.starts_with("group=") || setting.starts_with("every=") || setting == "truncate=delete" ||
-         setting == "from=oldest" || setting == "format=lines";
+         setting == "from=oldest" || setting == "format=lines" || setting.starts_with("on_error=");
 }
 
 StatusOr<std::optional<std::string>> respelled_config(const SourceAddress& source, const std::string& config,

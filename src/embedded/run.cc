@@ -438,7 +438,7 @@ class EmbeddedRun {
     PlanOptions options = plan_options(next.job);
     options.max_line_bytes = options_.max_line_bytes;
     options.gates = updates_ ? Gates::kAll : gates_to_keep(plan_.segments[0]);
-    if (updates_ && serves_views(plan_.segments[0])) options.has_circuit = true;
+    if (updates_ && serves_views(plan_.segments[0])) options.has_circuit = options.isolates_failures = true;
     RS_ASSIGN_OR_RETURN(update,
                         plan_update({recorded, plan_.segments[0], fixed_.stages}, std::move(next), change, options));
     std::ranges::copy(inputs_.respelled(), std::back_inserter(update.change.lines));

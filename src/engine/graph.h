@@ -43,6 +43,21 @@ struct ClockSpec {
   bool operator==(const ClockSpec&) const = default;
 };
 
+// What becomes of an appended row on which an expression fails (I1).
+enum class AppendedErrors : uint8_t {
+  kFail,     // It stops its table, or fails its task. Outputs of changing rows also have this value.
+  kCounted,  // The receiver gets an error that nothing takes back.
+  kKept,     // The receiver also gets the line of the source, and keeps it for a repair.
+};
+
+// What a task does about errors, if all its results can report them (I1, I2).
+enum class ErrorHandling : uint8_t {
+  kNone,        // An error within its operator fails the task.
+  kByOperator,  // Its operator takes weights, and so keeps the errors of its input. An error within it stops only it.
+  kByTask,      // The same for another operator, for which the task keeps the errors and the failed lines.
+  kLinesOnly,   // It runs the operator of the views, and keeps only the failed lines for it.
+};
+
 struct OutputSpec {
   Routing routing = Routing::kOne;
   std::vector<ChannelId> channels;
@@ -69,6 +84,9 @@ struct OutputSpec {
   std::optional<ClockSpec> later_clock = {};
   // Unless it is zero, the receiver takes the errors of changing rows (R9). It is their owner in RowErrors, plus one.
   uint32_t error_owner = 0;
+  AppendedErrors appended_errors = AppendedErrors::kFail;
+  // The quarantine takes those errors instead. One that is added to a plan does not, because a replay would differ.
+  bool prefers_quarantine = false;
 };
 
 struct ProgramSpec {
@@ -155,6 +173,8 @@ struct TaskSpec {
   // A join in a circuit has bit 0 if it does not store its left input, and bit 1 for the right one. It finds those rows
   // in earlier members instead (R11).
   uint32_t unstored_sides = 0;
+  ErrorHandling error_handling = ErrorHandling::kNone;
+  std::vector<uint32_t> in_views = {};  // With kLinesOnly: for each in-channel, the place of its view.
 };
 
 constexpr size_t kMaxInputs = 64;
@@ -223,6 +243,7 @@ struct SourceBinding {
   // because offsets are not those of bytes, but several tasks may read.
   std::string columnar = {};
   bool keeps_appends_whole = false;  // An append to this stream is an epoch of changes, so it must not be divided (R7).
+  bool quarantines = false;          // The lines that fail in the source task are set aside with the late rows.
   bool is_dropped = false;           // Only in_slot_order() sets it.
 };
 
@@ -265,6 +286,10 @@ struct Graph {
   // The slot of each input (input_slots.h). It is empty until an update changes the inputs.
   std::vector<uint32_t> input_slots = {};
   std::vector<JoinedInput> dropped_inputs = {};  // Those of the remaining slots, in order. They have no files.
+  bool isolates_failures = false;  // The failure of one view or table does not stop the others (I1 to I4).
+  // In such a job: for each view and sink, a bit for each input that it reads. The job fails when each of them reads a
+  // table that has stopped. It is empty in a job that began without results, which never fails for that reason.
+  std::vector<uint64_t> result_inputs = {};
 
   // A graph lacks the other two flags of JobRevision, whose rules only the planner reads.
   const Rules& rules() const { return rules_of({.number = revision, .former_text_rules = former_text_rules}); }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <vector>
 
 #include "engine/aggregate.h"
 #include "engine/batch.h"
@@ -87,6 +88,8 @@ struct StatefulContext {
   const TaskSpec* task = nullptr;
   uint32_t unstored_sides = 0;            // See TaskSpec.
   const CircuitPlace* circuit = nullptr;  // It is null unless a circuit will run the operator.
+  bool stops_alone = false;             // An error within the operator stops only it, and its results report that (I2).
+  std::vector<uint32_t> in_views = {};  // See TaskSpec.
 };
 
 // How an operator or its combiner uses its lines. From this, a columnar source learns what it need not read.

@@ -45,6 +45,26 @@ void SymptomGauge::set_row_error(std::string text) {
   row_error_ = std::move(text);
 }
 
+void SymptomGauge::set_results(std::vector<ResultSymptoms> results) {
+  const std::lock_guard lock(mutex_);
+  results_ = std::move(results);
+}
+
+void SymptomGauge::set_inputs(const std::vector<Input>& inputs) {
+  const std::lock_guard lock(mutex_);
+  inputs_ = inputs;
+}
+
+uint32_t SymptomGauge::sample_busy_percent(uint64_t busy_ns, int64_t now_ns) const {
+  constexpr int64_t kShortestSampleNs = 900 * kMillisecond;
+  const std::lock_guard lock(mutex_);
+  const int64_t span_ns = now_ns - busy_sample_.at_ns.value_or(now_ns);
+  if (busy_sample_.at_ns && span_ns < kShortestSampleNs) return busy_sample_.percent;
+  const uint64_t percent = span_ns > 0 ? (busy_ns - busy_sample_.busy_ns) * 100 / static_cast<uint64_t>(span_ns) : 0;
+  busy_sample_ = {busy_ns, now_ns, static_cast<uint32_t>(std::min<uint64_t>(percent, 100))};
+  return busy_sample_.percent;
+}
+
 void SymptomGauge::note_retry(int64_t now_ns) {
   const std::lock_guard lock(mutex_);
   retried_ns_ = now_ns;
@@ -57,7 +77,12 @@ TaskSymptoms SymptomGauge::get(int64_t now_ns) const {
                         .top_key = top_key_,
                         .top_key_percent = top_key_percent_,
                         .retried = retried_ns_ && now_ns - *retried_ns_ < kRetryMemoryNs,
-                        .row_error = row_error_};
+                        .row_error = row_error_,
+                        .results = results_};
+  for (const Input& input : inputs_)
+    symptoms.inputs.push_back({input.stop, input.outage, input.is_filled,
+                               ms_since(input.behind_since_ns.value_or(now_ns), now_ns),
+                               ms_since(input.rows_ns, now_ns), input.lag_bytes});
   if (!intake_) return symptoms;
   const auto met = [&](IntakeLimit limit, const std::optional<int64_t>& ended_ns) {
     return intake_->limit == limit || (ended_ns && now_ns - *ended_ns < kLimitMemoryNs);

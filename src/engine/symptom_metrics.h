@@ -23,6 +23,17 @@ class SymptomGauge {
   void set_top_key(std::string key, uint32_t percent);
   void note_retry(int64_t now_ns);
   void set_row_error(std::string text);
+  void set_results(std::vector<ResultSymptoms> results);
+  struct Input {
+    std::string stop = {}, outage = {};  // These and the next two are those of InputSymptoms.
+    bool is_filled = false;
+    uint64_t lag_bytes = 0;
+    std::optional<int64_t> behind_since_ns = {};
+    int64_t rows_ns = 0;  // When it last had rows.
+  };
+  void set_inputs(const std::vector<Input>& inputs);
+  // Returns TaskSymptoms::busy_percent, which get() leaves out. `busy_ns` is that of TaskCounters.
+  uint32_t sample_busy_percent(uint64_t busy_ns, int64_t now_ns) const;
 
   // A limit still counts for two seconds after it was last met, because a job that keeps up waits only between epochs.
   TaskSymptoms get(int64_t now_ns) const;
@@ -38,5 +49,12 @@ class SymptomGauge {
   std::string top_key_, row_error_;
   uint32_t top_key_percent_ = 0;
   std::optional<int64_t> retried_ns_;
+  std::vector<Input> inputs_;
+  std::vector<ResultSymptoms> results_;
+  mutable struct {
+    uint64_t busy_ns = 0;
+    std::optional<int64_t> at_ns;
+    uint32_t percent = 0;
+  } busy_sample_;
 };
 }  // namespace rs

@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "base/fields.h"
 #include "base/watermark.h"
@@ -13,6 +14,24 @@ enum class IntakeLimit : uint8_t {
   kNone,   // It has input, and takes as much of it as the job accepts.
   kInput,  // It has read all the input there is.
   kRate,   // It has read all that --rate allows.
+};
+
+// One input of a job that isolates failures.
+struct InputSymptoms {
+  std::string stop = {};    // Why it has stopped (I3). It is empty if it has not.
+  std::string outage = {};  // Why its server cannot be reached. It is empty if it can.
+  bool is_filled = false;   // This incarnation has read all that it found at its start.
+  uint64_t behind_ms = 0;   // The time since it was last read to its end. It is zero while it is.
+  uint64_t quiet_ms = 0;    // The time since it last had rows, or since the task started.
+  uint64_t lag_bytes = 0;   // See TaskCounters.
+  bool operator==(const InputSymptoms&) const = default;
+};
+
+// One view, or one sink of a gate.
+struct ResultSymptoms {
+  std::string error = {};  // Why it has no result at present (R9, I1). It is empty if it has one.
+  bool is_filled = true;
+  bool operator==(const ResultSymptoms&) const = default;
 };
 
 struct TaskSymptoms {
@@ -30,9 +49,21 @@ struct TaskSymptoms {
   uint32_t top_key_percent = 0;
   bool retried = false;        // Its program has failed and was tried again within the last ten seconds.
   std::string row_error = {};  // See StatefulOperator. fields_of() omits it, because older reports lack it.
+  // Only a job that isolates failures has the following, and fields_of() omits them too.
+  std::vector<InputSymptoms> inputs = {};    // In the pacer: one for each slot (input_slots.h).
+  std::vector<ResultSymptoms> results = {};  // In the operator of the views or a gate: one for each place.
+  uint32_t busy_percent = 0;                 // The share of the last second or so in which it has worked.
   bool operator==(const TaskSymptoms&) const = default;
 };
 
+template <class Fields>
+void fields_of(InputSymptoms& input, Fields& f) {
+  f(input.stop, input.outage, input.is_filled, input.behind_ms, input.quiet_ms, input.lag_bytes);
+}
+template <class Fields>
+void fields_of(ResultSymptoms& result, Fields& f) {
+  f(result.error, result.is_filled);
+}
 template <class Fields>
 void fields_of(TaskSymptoms& symptoms, Fields& f) {
   f(symptoms.is_pacer, choice(symptoms.limit, IntakeLimit::kRate), symptoms.quiet_ms, symptoms.delay_ms,

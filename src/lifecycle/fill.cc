@@ -11,6 +11,7 @@
 #include "engine/source/input_slots.h"
 #include "engine/task/fold_work.h"
 #include "engine/task/line_limit.h"
+#include "lifecycle/failed_lines.h"
 #include "lifecycle/fill_route.h"
 #include "lifecycle/fingerprint.h"
 #include "lifecycle/kept_measures.h"
@@ -28,6 +29,7 @@ namespace rs {
 namespace {
 
 constexpr uint64_t kPendingLogBytes = 8u << 20;
+constexpr char kStoppedAdvice[] = "drop the views and sinks that report this error, and create them again";
 
 // A step returns true when it is done. It fails with kUnavailable while it waits for a log.
 using FillStep = std::function<StatusOr<bool>()>;
@@ -68,8 +70,16 @@ class FillNode final : public Emitter {
 namespace {
 
 RowErrors* errors_of(AggregateState* state) {
+  if (auto* const kept = dynamic_cast<KeptErrors*>(state)) return &kept->errors();
   auto* const weighted = dynamic_cast<weighted::WeightedState*>(state);
   return weighted != nullptr ? &weighted->errors() : nullptr;
+}
+
+// I2: the state of an operator that has stopped is incomplete, and so is all that it has sent.
+Status check_not_stopped(const RowErrors& errors, const char* what, const char* next) {
+  if (!errors.has_stop()) return Ok();
+  return make_error(ErrorId::kUpdateRefused,
+                    what + (", because that has stopped: " + report_of(errors.first()).message), {{"next", next}});
 }
 
 std::vector<bool> groups_with_origin(const std::vector<std::optional<uint32_t>>& origins) {
@@ -244,6 +254,7 @@ class Fill::Steps {
       new_.nodes.at(*converter).replaces = former;
     } else if (spec.lines == weighted::GatedSink::Lines::kWeights) {
       connect(&old_, old, gate, weighted::gate_input_verb({place, true}));
+      taken_back_sinks_.push_back(spec.id);
     }
   }
 
@@ -311,13 +322,16 @@ class Fill::Steps {
         spool_.keep(make_chunk(Epoch(), Origin(), PayloadKind::kEntries, std::move(entries), 0)));
   }
 
-  void add_loading_step(uint32_t old_group, const std::unique_ptr<StatefulOperator>* work) {
+  void add_loading_step(uint32_t old_group, AggregateState* state) {
+    add_loading_step(old_group, [state] { return state; });
+  }
+  void add_loading_step(uint32_t old_group, std::function<AggregateState*()> state) {
     auto former = std::make_shared<std::optional<FormerState>>();
-    steps_.emplace_back([this, old_group, work, former]() -> StatusOr<bool> {
+    steps_.emplace_back([this, old_group, state = std::move(state), former]() -> StatusOr<bool> {
       if (!*former)
         former->emplace(stage_with_logs(setup_.before, old_.graph.tasks(old_group), epoch_.epoch), setup_.logs,
                         setup_.writer, setup_.woken, &spool_, &circuits_);
-      RS_RETURN_IF_ERROR((*former)->fold_into((*work)->state()));
+      RS_RETURN_IF_ERROR((*former)->fold_into(state()));
       return true;
     });
   }
@@ -329,7 +343,8 @@ class Fill::Steps {
     if (is_new) {
       const bool is_old = node->task.right_from > 0 || node->way == PastRows::Way::kTotals;
       const TaskSpec& task = is_old ? old_.graph.task(old_group) : node->task;
-      add_loading_step(old_group, &(found->second = make_fold_work(task, &node->chain, setup_.scratch)));
+      found->second = make_fold_work(task, &node->chain, setup_.scratch);
+      add_loading_step(old_group, found->second->state());
     }
     return found->second->state();
   }
@@ -347,21 +362,49 @@ class Fill::Steps {
       RS_ASSIGN_OR_RETURN(is_done, old_state->snapshot_step(
                                        [&](KeyGroup, std::string_view payload) { payloads.emplace_back(payload); }));
       for (const std::string& payload : payloads) {
-        RS_ASSIGN_OR_RETURN(moved, stats::with_moved_measures(*old_spec, kept.origins, payload));
+        if (KeptErrors::is_own(payload)) continue;
+        RS_ASSIGN_OR_RETURN(
+            moved, kept.keeps_places() ? payload : stats::with_moved_measures(*old_spec, kept.origins, payload));
         RS_RETURN_IF_ERROR(state->fold(moved));
       }
       return is_done;
     });
+    if (auto* const errors = dynamic_cast<KeptErrors*>(old_state); errors != nullptr)
+      steps_.emplace_back([=, this]() -> StatusOr<bool> {
+        if (!kept.is_complete() && !errors->errors().empty())
+          return make_error(ErrorId::kUpdateRefused, "an aggregate that has failed on a row cannot gain a measure",
+                            {{"next", "repair it first, in a statement that only adds try_cast or nullif"}});
+        RS_RETURN_IF_ERROR(repair_totals(group, errors, state));
+        return true;
+      });
     add_reading_step(state, node);
     add_closing_steps(log, node);
   }
 
+  // I1: the new state begins without errors, so it must get all rows that the old one lacks.
+  Status repair_totals(uint32_t group, KeptErrors* old, AggregateState* state) {
+    if (old->errors().empty()) return Ok();
+    RS_RETURN_IF_ERROR(check_not_stopped(old->errors(), "an aggregate cannot continue its state", kStoppedAdvice));
+    const RepairedEdges repair{setup_.before, old_.graph.edges_into(origin_of(&new_, group)),
+                               new_.graph.edges_into(group), "the aggregate"};
+    if (std::ranges::any_of(repair.old_edges, [](const GroupEdge* edge) { return edge->from != 0; }))
+      return repair_refused(repair.subject, "only the rows that fail directly after a table are kept");
+    FillInput input;
+    RS_RETURN_IF_ERROR(repair_failed_lines(repair, old->lines_of(0), &input, &spool_));
+    for (Chunk& stored : input.chunks) {
+      RS_ASSIGN_OR_RETURN(chunk, loaded(std::move(stored)));
+      RS_RETURN_IF_ERROR(state->fold(*chunk.payload));
+    }
+    return Ok();
+  }
+
   void add_reading_step(AggregateState* state, FillNode* node) {
     steps_.emplace_back([this, node, state]() -> StatusOr<bool> {
+      const RowErrors errors = errors_of(state) != nullptr ? *errors_of(state) : RowErrors();
+      RS_RETURN_IF_ERROR(check_not_stopped(errors, "a result cannot be computed from an earlier one", kStoppedAdvice));
       RS_ASSIGN_OR_RETURN(is_done, read_step(state, node));
       if (!is_done) return false;
       rows_read_ += state->keys();
-      const RowErrors errors = errors_of(state) != nullptr ? *errors_of(state) : RowErrors();
       node->way == PastRows::Way::kInput ? void(node->input.errors = errors) : node->finish_routes(errors);
       return true;
     });
@@ -384,10 +427,13 @@ class Fill::Steps {
   // A converter also gets the deletion of all its rows, so it emits only the keys that differ. The errors of a replaced
   // result are those that the new one has.
   void add_replacing_steps(FillNode* node) {
-    add_loading_step(node->replaces.value(), &node->work);
+    add_loading_step(node->replaces.value(), [node] { return node->work->state(); });
     steps_.emplace_back([this, node]() -> StatusOr<bool> {
       RowErrors& errors = *errors_of(node->work->state());
       if (weighted::gate_of(node->task) != nullptr) {
+        for (const uint32_t id : taken_back_sinks_)
+          RS_RETURN_IF_ERROR(check_not_stopped(errors.of_owner(id), "the old result of a sink cannot be taken back",
+                                               "give that sink another name in this update"));
         for (const uint32_t id : replaced_sinks_) errors.erase_owner(id);
         return true;
       }
@@ -452,8 +498,13 @@ class Fill::Steps {
   // The views are not loaded here. Their task adds these entries to the state that it takes over.
   void add_views_steps(TaskId log, FillNode* node) {
     const std::vector<views::Definition> views = views_of(setup_.after);
-    add_writing_steps(log, [this, node, views, has_begun = false](SectionWriter* writer) mutable -> StatusOr<bool> {
-      if (!std::exchange(has_begun, true)) writer->group(KeyGroup(0), view_change_entry(awaits_input_));
+    const std::vector<size_t> repaired = add_view_repairs(node);
+    steps_.emplace_back([this, node]() -> StatusOr<bool> {
+      RS_RETURN_IF_ERROR(check_created_views(node->input.errors));
+      return true;
+    });
+    add_writing_steps(log, [=, this, has_begun = false](SectionWriter* writer) mutable -> StatusOr<bool> {
+      if (!std::exchange(has_begun, true)) writer->group(KeyGroup(0), view_change_entry(swap_of_views()));
       std::deque<Chunk>& chunks = node->input.chunks;
       if (!chunks.empty()) {
         RS_ASSIGN_OR_RETURN(chunk, loaded(std::move(chunks.front())));
@@ -464,8 +515,59 @@ class Fill::Steps {
       for (uint32_t view = 0; view < views.size(); ++view)
         if (const RowErrors errors = node->input.errors.of_owner(view).given_to(0); !errors.empty())
           writer->group(KeyGroup(0), view_errors_entry(views[view], 0, errors));
+      for (const size_t view : repaired) {
+        writer->group(KeyGroup(0), view_errors_entry(views[view], epoch_.epoch.value, {}));
+        writer->group(KeyGroup(0), KeptErrors::repair_entry(views[view].id));
+      }
       return true;
     });
+  }
+
+  // Returns the places of the views that keep their rows although their queries have changed.
+  std::vector<size_t> add_view_repairs(FillNode* node) {
+    const std::vector<views::Definition> views = views_of(setup_.after), old_views = views_of(setup_.before);
+    std::vector<size_t> repaired;
+    for (size_t view = 0; view < views.size(); ++view) {
+      const uint64_t id = views[view].id;
+      const auto old =
+          static_cast<size_t>(std::ranges::find(old_views, id, &views::Definition::id) - old_views.begin());
+      if (old == old_views.size()) continue;
+      const RepairedEdges repair{setup_.before, old_.graph.edges_of_view(old), new_.graph.edges_of_view(view),
+                                 "the view " + views[view].name};
+      if (old_.prints.of_edges(repair.old_edges) == new_.prints.of_edges(repair.edges)) continue;
+      if (repaired.empty())
+        add_loading_step(old_.graph.views().value(), &failed_in_views_.emplace(nullptr, std::vector<uint64_t>()));
+      repaired.push_back(view);
+      steps_.emplace_back([=, this]() -> StatusOr<bool> {
+        RS_RETURN_IF_ERROR(repair_failed_lines(repair, failed_in_views_->lines_of(id), &node->input, &spool_));
+        return true;
+      });
+    }
+    return repaired;
+  }
+
+  // Returns true if the old plan has this view under its name, with other rows.
+  bool is_rebuilt(const views::Definition& view) const {
+    return std::ranges::any_of(views_of(setup_.before), [&view](const views::Definition& old) {
+      return old.name == view.name && old.id != view.id;
+    });
+  }
+
+  // A view that is rebuilt may already have had its errors, and then must not block the update.
+  Status check_created_views(const RowErrors& errors) const {
+    const std::vector<views::Definition> views = views_of(setup_.after);
+    for (uint32_t view = 0; view < views.size() && setup_.after.isolates_failures; ++view)
+      if (const Status error = errors.of_owner(view).first(); !error.ok() && !is_rebuilt(views[view])) return error;
+    return Ok();
+  }
+
+  // V6: readers can get the new views before their input only if they lose no old result by that.
+  ViewSwap swap_of_views() const {
+    if (!awaits_input_) return ViewSwap::kAtOnce;
+    const bool waits =
+        !setup_.after.isolates_failures ||
+        std::ranges::any_of(views_of(setup_.after), [this](const auto& view) { return is_rebuilt(view); });
+    return waits ? ViewSwap::kAfterInput : ViewSwap::kBeforeInput;
   }
 
   const FillSetup setup_;
@@ -478,7 +580,8 @@ class Fill::Steps {
   std::map<uint32_t, std::unique_ptr<StatefulOperator>> stored_;  // By the old group.
   std::map<uint32_t, FillNode> kept_joins_;                       // By the new group.
   std::deque<OpenLog> written_;
-  std::vector<uint32_t> replaced_sinks_;  // By GatedSink::id.
+  std::vector<uint32_t> replaced_sinks_, taken_back_sinks_;  // By GatedSink::id.
+  std::optional<KeptErrors> failed_in_views_;
   std::deque<FillStep> steps_;
   uint64_t rows_read_ = 0;
 };

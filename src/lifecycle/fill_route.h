@@ -30,6 +30,7 @@ class FillRoute final : private Emitter {
   FillRoute(const GroupEdge& edge, Options options, FillInput* input, Spool* spool);
 
   Status add(std::string_view lines);
+  Status add(const Batch& batch) { return chain_.process(batch); }
   Status add(const Chunk& chunk) { return chain_.process_chunk(chunk); }
   void finish(const RowErrors& errors);  // Those of the sender's own input.
 

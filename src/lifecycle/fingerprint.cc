@@ -13,7 +13,6 @@
 #include "operators/planning/symbolic_run.h"
 
 namespace rs {
-namespace {
 
 SymbolicLines lines_after(const OperatorSpecPtr& spec, const SymbolicLines& input) {
   const auto* const verb = dynamic_cast<const Verb*>(spec.get());
@@ -36,6 +35,8 @@ SymbolicLines lines_after(const OperatorSpecPtr& spec, const SymbolicLines& inpu
     hash = mixed_hashes(hash, input.line);
   return {hash, run.rows()};
 }
+
+namespace {
 
 // The deletion of a row must get the random values of its insertion (R3).
 uint64_t seeds_of(const OperatorSpecPtr& verb) {

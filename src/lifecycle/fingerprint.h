@@ -12,6 +12,8 @@
 
 namespace rs {
 
+SymbolicLines lines_after(const OperatorSpecPtr& spec, const SymbolicLines& input);
+
 class Fingerprints {
  public:
   explicit Fingerprints(const GroupGraph& graph);  // The graph must outlive this.

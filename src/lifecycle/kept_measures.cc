@@ -43,25 +43,56 @@ class GuardSearch {
   size_t pairs_ = 0;
 };
 
-// Gives each slot of a program its term. Only expressions can have guards, so any other step is known by its hash.
+// Follows the rows of an edge through its operators, and gives each slot of the last program its term.
 class ProgramTerms {
  public:
-  ProgramTerms(const rows::Program& program, const SymbolicLines& input, Terms* terms) : terms_(*terms) {
-    const SymbolicRun run(program, input);
-    for (rows::Slot slot = 0; slot < program.slots; ++slot) slots_.push_back(term_of_hash(run.value(slot), terms));
-    rows::Program unfiltered = program;
-    std::erase_if(unfiltered.steps, [](const rows::Step& step) { return std::holds_alternative<rows::Filter>(step); });
-    selection_.push_back(term_of_hash(SymbolicRun(unfiltered, input).rows(), terms));
+  ProgramTerms(const GroupEdge& edge, const Fingerprints& prints, Terms* terms) : terms_(*terms) {
+    line_ = term_of_hash(prints.lines_of({.from = edge.from, .to = edge.to, .output = edge.output}).line, terms);
+    selection_.push_back(line_);
+    for (const OperatorSpecPtr& verb : edge.operators) {
+      const VerbFacts facts = facts_of(verb);
+      if (const rows::Program* const program = verb->row_input().program; program != nullptr && facts.line) {
+        run(*program);
+        line_ = of(*facts.line);
+        if (facts.key) selection_.push_back(of(*facts.key));
+      } else {
+        const SymbolicLines alone = lines_after(verb, {});
+        selection_.push_back(line_ = call(mixed_hashes(alone.line, alone.rows), {line_}));
+      }
+    }
+  }
+
+  // Only expressions can have guards, so any other step is a call that is named by the hash of that step alone.
+  void run(const rows::Program& program) {
+    slots_.assign(program.slots, line_);
+    rows::Program alone = program;
     for (const rows::Step& step : program.steps) {
-      if (const auto* const compute = std::get_if<rows::Compute>(&step)) slots_.at(compute->slot) = of(compute->value);
-      if (const auto* const filter = std::get_if<rows::Filter>(&step)) selection_.push_back(of(filter->condition));
+      if (const auto* const compute = std::get_if<rows::Compute>(&step)) {
+        slots_.at(compute->slot) = of(compute->value);
+      } else if (const auto* const filter = std::get_if<rows::Filter>(&step)) {
+        selection_.push_back(of(filter->condition));
+      } else {
+        alone.steps = {step};
+        const SymbolicRun run(alone, {});
+        std::vector<const Term*> read;
+        for (const rows::Slot slot : rows::slots_read(step)) read.push_back(of(slot));
+        for (const rows::Slot slot : rows::slots_written(step)) slots_.at(slot) = call(run.value(slot), read);
+        if (run.rows() != 0) selection_.push_back(call(run.rows(), read));
+      }
     }
   }
 
   const Term* of(rows::Slot slot) const { return slots_.at(slot); }
-  const std::vector<const Term*>& selection() const { return selection_; }  // All that decides which rows exist.
+  const Term* line() const { return line_; }  // After the operators of the edge.
+  const Term* selection() {
+    return terms_.make(Term::Kind::kCall, "where", selection_);
+  }  // It decides which rows exist.
 
  private:
+  const Term* call(uint64_t name, std::vector<const Term*> arguments) {
+    return terms_.make(Term::Kind::kCall, absl::StrCat(name), std::move(arguments));
+  }
+
   const Term* of(const rows::Expression& expression) {
     std::vector<const Term*> nodes;
     for (const rows::Node& node : expression.nodes) {
@@ -88,6 +119,7 @@ class ProgramTerms {
   }
 
   Terms& terms_;
+  const Term* line_ = nullptr;
   std::vector<const Term*> slots_, selection_;
 };
 
@@ -119,10 +151,11 @@ MeasureTerms::MeasureTerms(const GroupGraph& graph, const Fingerprints& prints, 
   std::vector<std::vector<const Term*>> measures(facts.aggregates->aggregations.size());
   for (const GroupEdge* edge : graph.edges_into(group)) {
     const StatsSpec& spec = *facts_of(edge->output->combine).aggregates;
-    const ProgramTerms program(spec.program, prints.lines_of(*edge), &terms_);
+    ProgramTerms program(*edge, prints, &terms_);
+    program.run(spec.program);
     std::vector<const Term*> keys;
     for (const rows::Slot key : spec.keys) keys.push_back(program.of(key));
-    inputs.push_back(terms_.make(Term::Kind::kCall, "where", program.selection()));
+    inputs.push_back(program.selection());
     inputs.push_back(terms_.make(Term::Kind::kCall, spec.simple_verb ? "simple by" : "by", std::move(keys)));
     for (size_t place = 0; place < measures.size(); ++place)
       measures[place].push_back(term_of_measure(spec.aggregations.at(place), program, &terms_));
@@ -156,6 +189,17 @@ std::optional<KeptMeasures> MeasureTerms::kept_from(const MeasureTerms& old) con
   const bool can_move = kept.is_complete() && !old.has_exact_quantile_;
   if (measures_.empty() || old.measures_.empty() || !(kept.keeps_places() || can_move)) return std::nullopt;
   return kept;
+}
+
+bool only_gains_guards(const GroupEdges& edges, const Fingerprints& prints, const GroupEdges& old_edges,
+                       const Fingerprints& old_prints) {
+  Terms terms;
+  const auto guards = [&](const GroupEdge* edge, const GroupEdge* old_edge) {
+    if (edge->output->appended_errors != AppendedErrors::kKept || old_edge->from != 0) return false;
+    ProgramTerms own(*edge, prints, &terms), old(*old_edge, old_prints, &terms);
+    return GuardSearch().guards(*own.selection(), *old.selection()) && GuardSearch().guards(*own.line(), *old.line());
+  };
+  return std::ranges::equal(edges, old_edges, guards);
 }
 
 bool fill_replaces_state(const TaskSpec& task) { return facts_of(task.fold).aggregates != nullptr; }

@@ -38,6 +38,11 @@ class MeasureTerms {
   std::vector<const Term*> measures_;
 };
 
+// True if the edges of a view bring appended rows from the sources, and differ from the old ones only in rows on which
+// those fail. The view can then keep its rows, and gets the failed ones by a repair (I1).
+bool only_gains_guards(const GroupEdges& edges, const Fingerprints& prints, const GroupEdges& old_edges,
+                       const Fingerprints& old_prints);
+
 // True for a group whose fill, if it has one, writes its whole state, so that its former logs must not be read too.
 bool fill_replaces_state(const TaskSpec& task);
 

@@ -173,7 +173,7 @@ class Rebuild {
     for (const uint32_t group : filled_)
       if (group != new_.views()) change->groups[group].reset();
     for (const auto& [group, measures] : changed_measures_) {
-      if (!measures.keeps_places()) filled_.insert(group);
+      if (!measures.keeps_places() || (measures.is_complete() && after_.isolates_failures)) filled_.insert(group);
       if (!measures.is_complete()) plan_added_aggregates(group);
     }
     change->filled.assign(filled_.begin(), filled_.end());
@@ -380,8 +380,15 @@ class Rebuild {
       const bool has_columns = old != old_views.end() && old->schema == view.schema;
       const GroupEdges edges = new_.edges_of_view(place);
       const std::string name = kViewPrefix + view.name;
-      if (old != old_views.end() && old_prints_.of_edges(old_.edges_of_view(old_place)) == prints_.of_edges(edges) &&
-          can_read_rows(view, edges, *old)) {
+      const GroupEdges old_edges = old != old_views.end() ? old_.edges_of_view(old_place) : GroupEdges();
+      const bool is_same = old != old_views.end() && old_prints_.of_edges(old_edges) == prints_.of_edges(edges);
+      if (!is_same && has_columns && only_gains_guards(edges, prints_, old_edges, old_prints_)) {
+        view.id = old->id;
+        has_new_view = true;
+        list_view(view, "keep " + name + ", and pass the rows on which it has failed through its new query");
+        continue;
+      }
+      if (is_same && can_read_rows(view, edges, *old)) {
         view.id = old->id;
         view.replaces = old->replaces;
         list_view(view, old->name != view.name ? absl::StrCat("rename ", kViewPrefix, old->name, " to ", view.name)
@@ -396,7 +403,7 @@ class Rebuild {
       view.replaces = has_columns ? old->id : 0;
       has_new_view = true;
       if (old != old_views.end() && view.name != views::kIdleView)
-        changed_[name] = {old_.edges_of_view(old_place), edges, false, began_with_all_rows(*old)};
+        changed_[name] = {old_edges, edges, false, began_with_all_rows(*old)};
       need(new_.views().value(), edges, name);
       list_view(view, with_history((old == old_views.end() ? "add " : "rebuild ") + name, edges));
     }

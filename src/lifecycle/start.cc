@@ -17,14 +17,19 @@ StatusOr<JobPlan> plan_start(const JobSpec& job, const std::vector<ResolvedInput
     options.sources = static_cast<uint32_t>(earlier.of_snapshot->sources.size());
     options.gates = gates_to_keep(*earlier.of_snapshot);
     if (has_circuit(*earlier.of_snapshot)) options.has_circuit = true;
+    options.isolates_failures = earlier.of_snapshot->isolates_failures;
     options.keeps_late_rows |= earlier.of_snapshot->quarantines_only_late_rows;
   }
+  if (earlier.replaces_tasks)
+    options.isolates_failures = decode_plan(earlier.of_state).value_or(StoredPlan()).graph.isolates_failures;
   RS_ASSIGN_OR_RETURN(plan, plan_job(job, inputs, options));
   Graph& graph = plan.segments[0];
   graph.latency_ms = options.latency_ms;
   for (size_t input = 0; input < inputs.size(); ++input) {
     SourceBinding& source = input == 0 ? graph.source : graph.joined[input - 1].source;
+    const bool quarantines = source.quarantines;  // An update may change it, although the input stays.
     source = inputs[input].binding.value_or(source);
+    source.quarantines = quarantines;
     source.skip_missing |= options.skip_missing;
     (input == 0 ? graph.find_logs : graph.joined[input - 1].find_logs) = inputs[input].find_logs;
   }

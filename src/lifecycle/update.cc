@@ -44,6 +44,7 @@ void keep_sizes_on_cluster(const OldJob& old, bool is_classic, PlannedUpdate* up
 StatusOr<PlannedUpdate> plan_update(const OldJob& old, NewJob next, const ChangeOptions& change, PlanOptions options) {
   options.sources = static_cast<uint32_t>(old.graph.sources.size());
   if (has_circuit(old.graph) && !options.has_circuit) options.has_circuit = true;
+  options.isolates_failures |= old.graph.isolates_failures;
   const ComparedJob before{old.identity, old.graph};
   PlannedUpdate update{std::move(next.job), std::move(next.identity)};
   const auto plan_and_compare = [&]() -> Status {
@@ -67,6 +68,7 @@ StatusOr<PlannedUpdate> plan_update(const OldJob& old, NewJob next, const Change
   if (!update.change.rebuilds) update.fallback = with_replaced_program(before, after);
   update.without_removed = without_removed_programs(before, after);
   continue_clocks(old.graph, update.change.groups, change.layout, update.plan.segments.data());
+  if (old.graph.isolates_failures && old.graph.result_inputs.empty()) update.plan.segments[0].result_inputs.clear();
   update.plan_another = [inputs = std::move(next.inputs), options](const JobSpec& job) -> StatusOr<PlannedGraph> {
     RS_ASSIGN_OR_RETURN(plan, plan_start(job, inputs, {}, options));
     return PlannedGraph{std::move(plan.segments[0]), std::move(plan.stages)};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "connectors/postgres/table_lines.h"
 #include "connectors/table_shape.h"
 #include "operators/ends/gate/gate.h"
@@ -26,6 +27,11 @@ bool reads_source_weights(const std::vector<OperatorSpecPtr>& operators, const O
     return program != nullptr && rows::source_weight(*program);
   };
   return reads(combiner) || std::ranges::any_of(operators, reads);
+}
+
+uint32_t place_of(const GroupEdge& edge) {
+  if (const std::optional<uint32_t> place = facts_of(edge.output->combine).gated_sink) return *place;
+  return edge.prefix.empty() ? 0 : static_cast<uint32_t>(std::stoul(edge.prefix));
 }
 
 GroupGraph::GroupGraph(const Graph& graph) : graph_(graph), starts_(group_starts(graph)) {
@@ -63,6 +69,28 @@ GroupEdges GroupGraph::edges_into(uint32_t group) const {
   for (const GroupEdge& edge : edges_)
     if (edge.to == group) edges.push_back(&edge);
   return edges;
+}
+
+std::vector<OutputSpec*> GroupGraph::outputs_of(const GroupEdge& edge, Graph* graph) const {
+  RS_CHECK(graph == &graph_, "the edge points into this graph");
+  const auto output = static_cast<size_t>(edge.output - task(edge.from).outputs.data());
+  std::vector<OutputSpec*> outputs;
+  for (const TaskId sender : tasks(edge.from)) outputs.push_back(&graph->tasks[sender.value].outputs[output]);
+  return outputs;
+}
+
+// The edges are in the order of their senders, so one pass from the end finds all that come before.
+uint64_t GroupGraph::inputs_before(const GroupEdges& edges) const {
+  uint64_t inputs = 0;
+  std::vector<bool> is_before(size());
+  const auto add = [&](const GroupEdge& edge) {
+    is_before[edge.from] = true;
+    if (edge.from == 0) inputs |= uint64_t{1} << edge.output->input;
+  };
+  for (const GroupEdge* edge : edges) add(*edge);
+  for (auto edge = edges_.rbegin(); edge != edges_.rend(); ++edge)
+    if (is_before[edge->to]) add(*edge);
+  return inputs;
 }
 
 bool GroupGraph::has_weights(const GroupEdge& edge) const {

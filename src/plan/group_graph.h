@@ -33,6 +33,10 @@ class GroupGraph {
   std::vector<TaskId> tasks(uint32_t group) const;
   GroupEdges edges_into(uint32_t group) const;
 
+  // Returns the edge's output in each task of its sender. `graph` is the one that this object was made of.
+  std::vector<OutputSpec*> outputs_of(const GroupEdge& edge, Graph* graph) const;
+  uint64_t inputs_before(const GroupEdges& edges) const;  // A bit for each input whose rows reach them.
+
   bool has_weights(const GroupEdge& edge) const;  // True if its sender's rows have them.
   std::optional<uint32_t> views() const;          // The group that keeps the views.
   GroupEdges edges_of_view(size_t view) const;
@@ -54,6 +58,8 @@ class GroupGraph {
   const std::vector<TaskId> starts_;
   std::vector<GroupEdge> edges_;
 };
+
+uint32_t place_of(const GroupEdge& edge);  // That of its view, or of its sink in a gate. Otherwise it is 0.
 
 // True if these operators, or the combiner after them, read the weights of a source with changes=weights.
 bool reads_source_weights(const std::vector<OperatorSpecPtr>& operators, const OperatorSpecPtr& combiner = nullptr);

@@ -76,6 +76,7 @@ struct PlanOptions {
       true;  // False if the plan only checks a job for another engine, which has its own watermarks.
   Gates gates = Gates::kForErrors;
   std::optional<bool> has_circuit = {};  // If it is set, it replaces Rules::has_circuits.
+  bool isolates_failures = false;        // It applies even if Rules::isolates_failures does not.
   uint64_t cut_seed = 0;                 // For tests. See form_circuits().
   // Without it, the job runs in one process. With it, all files are names of HyDFS, and `state`, `no_chain`,
   // `memory_bytes` and `temp_folder` are ignored.

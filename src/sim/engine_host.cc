@@ -14,7 +14,7 @@
 #include "engine/spill/scratch.h"
 #include "engine/task/lost_commits.h"
 #include "operators/join/specs.h"
-#include "sim/changes/changing_ends.h"
+#include "sim/changes/modeled_ends.h"
 
 namespace rs::sim {
 struct EngineHost::Life : public JobEvents {
@@ -502,7 +502,7 @@ void EngineHost::job_failed(const Status& why) {
   bool lie = id == ErrorId::kNondeterminism && job_.lies;
   bool unclaimed = id == ErrorId::kOutputExists;  // the damaged record was the one that made the output the state's own
   bool for_good = ((damage || unclaimed) && excuses_.damaged) || (input && excuses_.input_changed) || lie ||
-                  (id == ErrorId::kNegativeCount && job_.changes && job_.changes->must_fail());
+                  (job_.changes && id == job_.changes->expected_failure() && job_.changes->expected_failure());
   bool program = id == ErrorId::kProgramFailed || id == ErrorId::kProgramStart;
   bool mended = (code == absl::StatusCode::kResourceExhausted && excuses_.disk_full) ||
                 (code == absl::StatusCode::kInternal && excuses_.disk_errors) || (program && excuses_.programs_fail) ||

@@ -31,7 +31,7 @@ struct FutureLog {
   std::string to_come;  // What its writer will append.
 };
 
-class ChangingEnds;
+class ModeledEnds;
 
 struct NextLayout {
   Graph graph;
@@ -60,7 +60,7 @@ struct Job {
   std::set<std::string> checked_outputs;         // Their servers reject each line with kRejectedWord.
   bool has_key_filters = false;                  // See the knob `key_filters`.
   bool adds_sink_channel = false;                // The quarantine gets its channel from the sink after a rejection.
-  std::shared_ptr<ChangingEnds> changes;         // If it is set, it has all sources and sinks, and checks the results.
+  std::shared_ptr<ModeledEnds> changes;          // If it is set, it has all sources and sinks, and checks the results.
   std::function<StatusOr<NextLayout>(const ComparedJob&)> plan_again;  // With other numbers of tasks. It may be null.
   JobIdentity identity;                                                // Only a job with `plan_again` has one.
   // If it is set, it is called for each record of an epoch that the pacer appends to its log.

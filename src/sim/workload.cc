@@ -44,9 +44,10 @@ const std::map<std::string, Range>& knob_table() {
       {"key_filters", {0, 0}},     // 1: the tasks share the key filters of joins, as those of one process do.
       {"state_bytes", {1, 2000}},  // The memory budget of each task, in half of the runs.
       // Only for `input = changes`, which also uses `state_bytes`.
-      {"views", {0, 0}},          // 1: all sinks are views.
-      {"circuits", {0, 0}},       // 1: most plans have a circuit, which is at times cut at random.
-      {"chained_joins", {0, 0}},  // 1: the query begins with a join of three inputs that change.
+      {"views", {0, 0}},           // 1: all sinks are views.
+      {"failing_tables", {0, 0}},  // 1: the job of changes/failing_tables.h.
+      {"circuits", {0, 0}},        // 1: most plans have a circuit, which is at times cut at random.
+      {"chained_joins", {0, 0}},   // 1: the query begins with a join of three inputs that change.
       {"updates", {0, 0}},  // 1: a rescale also changes the query, which may have a step that fails for some rows.
       {"transactions", {3, 16}},
       {"group_rows", {0, 0}},  // The first table begins with so many rows, nearly all with one key.

@@ -30,8 +30,9 @@ Status check_view_name(std::string_view name) {
     return make_error(ErrorId::kBadSink,
                       absl::StrCat("the name of a view has 1 to ", kMaxNameBytes, " bytes, and no /"),
                       {{"next", "choose another name"}});
-  if (!name.starts_with("pg_") && name != "rainstorm_views") return Ok();
-  return make_error(ErrorId::kBadSink, "the name " + std::string(name) + " is reserved for the catalog",
-                    {{"next", "choose a name that does not begin with pg_, and is not rainstorm_views"}});
+  if (!name.starts_with("pg_") && name != "rainstorm_views" && name != "rainstorm_status") return Ok();
+  return make_error(
+      ErrorId::kBadSink, "the name " + std::string(name) + " is reserved for the catalog",
+      {{"next", "choose a name that does not begin with pg_, and is not rainstorm_views or rainstorm_status"}});
 }
 }  // namespace rs::views

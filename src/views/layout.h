@@ -1,5 +1,6 @@
 // The keys and values in the file of a job's views (docs/internals/formats/views.md). Pure.
 #pragma once
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -29,11 +30,22 @@ struct Header {
   std::vector<int64_t> rows = {};
   std::vector<std::string> errors = {};     // The message of an error in one of its rows (R9), or nothing.
   std::vector<uint64_t> failed_until = {};  // The last epoch that has ended such an error.
+  // The places of the views that are not filled although the others are, because their inputs are not (I4).
+  std::vector<uint32_t> unfilled = {};
+  // It is empty, or has an element for each view: a message if a column of whole numbers has a fraction, or nothing.
+  // Only the queries that return that value fail.
+  std::vector<std::string> type_errors = {};
+
+  const std::string& error_of(size_t view) const {
+    return errors[view].empty() && !type_errors.empty() ? type_errors[view] : errors[view];
+  }
+  bool has_filled(size_t view) const { return is_filled && std::ranges::count(unfilled, view) == 0; }
 };
 template <class Fields>
 void fields_of(Header& header, Fields& f) {
   f(header.identity, header.job_id, header.epoch, header.time_ns, header.is_filled, header.changes_after,
     header.catalog, header.rows, header.errors, header.failed_until);
+  f.tail(header, &Header::unfilled, &Header::type_errors);
 }
 
 // The keys of the rows of a view begin with this. For `index` > 0, those of its index with that number from 1 do.

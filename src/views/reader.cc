@@ -57,10 +57,18 @@ Status Snapshot::check_filled() const {
 
 Status Snapshot::check_has_result(size_t view) {
   RS_RETURN_IF_ERROR(check_filled());
-  if (header_.errors.at(view).empty()) return Ok();
+  const bool is_unfilled = std::ranges::count(header_.unfilled, view) > 0;
+  if (header_.errors.at(view).empty() && !is_unfilled) return Ok();
   RS_ASSIGN_OR_RETURN(views, definitions());
-  return make_error(ErrorId::kViewError, "the view " + views[view].name + " has no result: " + header_.errors[view],
-                    {{"next", "change or delete that row, or replace the view with one that accepts it"}});
+  if (is_unfilled)
+    return make_error(
+        ErrorId::kViewFilling, "the view " + views[view].name + " is not filled yet, because one of its tables is not",
+        {{"next", "SELECT name, status, cause FROM rainstorm_views shows whether that table has stopped"}});
+  return make_error(
+      ErrorId::kViewError, "the view " + views[view].name + " has no result: " + header_.errors[view],
+      {{"next",
+        "replace the view with one that accepts that row, as try_cast and nullif(divisor, 0) do; or, in a table with "
+        "changes=, change or delete the row"}});
 }
 
 Status Snapshot::scan(size_t view, const KeyRange& range, const VisitRow& visit) {

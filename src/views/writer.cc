@@ -247,12 +247,18 @@ void Writer::change_row(Pending* change) {
   after == 0 ? file_->erase(change->key()) : file_->put(change->key(), value_);
   const auto view = static_cast<uint32_t>(change->view % views_.size());
   const bool is_replaced = view != change->view;
-  negative_rows_ += (after < 0 ? 1 : 0) - (before < 0 ? 1 : 0);
-  if (after < 0) negative_example_ = views_[view].definition.name;
+  if (!is_replaced) views_[view].negative_rows += (after < 0 ? 1 : 0) - (before < 0 ? 1 : 0);
   if (is_replaced || !is_replacing_ || views_[view].definition.replaces == 0)
     keep_change(view, {before, after, change->row()});
   if (!is_replaced) header_.rows[view] += change->weight;
+  if (!is_replaced && views_[view].fractions.count(change->row(), change->weight)) report_fractions(view);
   change->weight = is_replaced ? 0 : (before == 0 ? 1 : 0) - (after == 0 ? 1 : 0);
+}
+
+void Writer::report_fractions(uint32_t view) {
+  header_.type_errors.resize(views_.size());
+  header_.type_errors[view] = views_[view].fractions.message();
+  if (std::ranges::all_of(header_.type_errors, &std::string::empty)) header_.type_errors.clear();
 }
 
 void Writer::change_index(Pending* change) {
@@ -269,6 +275,14 @@ void Writer::keep_change(uint32_t view, const Change& change) {
 void Writer::set_error(size_t view, std::string message, uint64_t epoch) {
   if (message.empty() && !header_.errors[view].empty()) header_.failed_until[view] = epoch;
   header_.errors[view] = std::move(message);
+  has_changed_ = true;
+}
+
+// A reader that began before has had no result until now.
+void Writer::set_unfilled(std::vector<uint32_t> views, uint64_t epoch) {
+  for (const uint32_t view : header_.unfilled)
+    if (std::ranges::count(views, view) == 0) header_.failed_until[view] = std::max(header_.failed_until[view], epoch);
+  header_.unfilled = std::move(views);
   has_changed_ = true;
 }
 
@@ -345,12 +359,14 @@ void Writer::drop_old_changes() {
   }
 }
 
-Status Writer::end_epoch() {
+Status Writer::end_epoch(std::span<const size_t> stopped) {
   RS_RETURN_IF_ERROR(write_pending());
-  if (negative_rows_ == 0) return Ok();
-  return make_error(ErrorId::kNegativeCount,
-                    "a row was deleted from the view " + negative_example_ + ", which does not have it",
-                    {{"next", "the source must insert each row before it deletes it, with the same values"}});
+  for (size_t view = 0; view < views_.size(); ++view)
+    if (views_[view].negative_rows != 0 && std::ranges::count(stopped, view) == 0)
+      return make_error(ErrorId::kNegativeCount,
+                        "a row was deleted from the view " + views_[view].definition.name + ", which does not have it",
+                        {{"next", "the source must insert each row before it deletes it, with the same values"}});
+  return Ok();
 }
 
 Status Writer::commit() {

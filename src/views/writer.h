@@ -12,6 +12,7 @@
 #include "io/sorted_file.h"
 #include "rows/formats/format.h"
 #include "views/definition.h"
+#include "views/fractions.h"
 #include "views/layout.h"
 
 namespace rs::views {
@@ -37,6 +38,7 @@ class Writer {
   Status apply(const Update& update);
   // The view has no result from now on, or with an empty message, has one again after this epoch (R9).
   void set_error(size_t view, std::string message, uint64_t epoch);
+  void set_unfilled(std::vector<uint32_t> views, uint64_t epoch);  // See Header::unfilled. They apply after this epoch.
 
   // V6: between these two, the changes of a view that replaces another one are not kept for its readers. The second
   // gives them the difference between the two views instead, in the last update's epoch, and returns true at the end.
@@ -46,7 +48,8 @@ class Writer {
   void forget_changes(uint64_t epoch);
 
   // Ends an epoch. It fails with kNegativeCount if a row has been deleted more often than it was inserted (R4).
-  Status end_epoch();
+  // That is not checked in the `stopped` views, which may have got a part of an epoch (I2).
+  Status end_epoch(std::span<const size_t> stopped = {});
   // Lets readers see all that has been applied. It must be whole epochs, and durable (V1).
   Status show();
   // Passes on a few MiB of the rows as updates, and returns true if those were the last. Nothing is applied meanwhile.
@@ -62,6 +65,8 @@ class Writer {
     std::vector<DataType> columns;
     std::vector<std::vector<uint32_t>> orders;  // The columns of the rows' keys, and then those of each index.
     std::deque<rows::JsonReader> readers = {};  // One for each column.
+    int64_t negative_rows = 0;
+    Fractions fractions{columns};
   };
   struct Pending {
     unsigned __int128 head = 0;   // The first bytes of the key, which decide most comparisons.
@@ -85,6 +90,7 @@ class Writer {
   size_t period_of_passes(std::span<const Pending> entries);
   Status write_index(size_t index);
   void change_row(Pending* change);
+  void report_fractions(uint32_t view);
   void change_index(Pending* change);
   void store_piece();
   void drop_old_changes();
@@ -98,8 +104,6 @@ class Writer {
   Header header_;
   bool is_published_ = false, has_changed_ = true;
   uint64_t unsaved_bytes_ = 0;  // Of the entries that were written since the last commit.
-  int64_t negative_rows_ = 0;
-  std::string negative_example_;
 
   bool keeps_changes_ = false;  // Those of the current epoch.
   std::string piece_;           // Changes that are not in the file yet.

@@ -78,7 +78,7 @@ template <class Fields>
 void fields_of(Data& m, Fields& f) {  // but for the payload
   Chunk& chunk = m.chunk;
   f(m.number, chunk.epoch, chunk.origin.task, chunk.origin.split, chunk.origin.piece,
-    choice(chunk.kind, PayloadKind::kErrors), chunk.tuples, chunk.digest);
+    choice(chunk.kind, PayloadKind::kFailedLines), chunk.tuples, chunk.digest);
 }
 template <class Fields>
 void fields_of(InputPlace& m, Fields& f) {
@@ -91,7 +91,7 @@ void fields_of(ChunkPartition& m, Fields& f) {
 template <class Fields>
 void fields_of(End& m, Fields& f) {
   f(m.epoch, m.chunks, m.replay, m.final, m.digest, m.time_ns);
-  f.tail(m, &End::watermark, &End::status, &End::is_filling, &End::caught_up_micros);
+  f.tail(m, &End::watermark, &End::status, &End::is_filling, &End::caught_up_micros, &End::lacks_input);
 }
 template <class Fields>
 void fields_of(Closed&, Fields&) {}

@@ -20,6 +20,7 @@ constexpr void before_revision_5(Rules& r) {
   r.records_abandoned_logs = r.has_postgres_dialect = false;
   r.derives_join_keys = r.orders_joins_by_keys = r.joins_weighted_ranges = r.accumulates_live_values = false;
   r.reads_footer_totals = r.has_circuits = r.has_binary_rows = r.lists_current_rows = false;
+  r.isolates_failures = false;
 }
 
 constexpr void before_revision_4(Rules& r) { r.bounds_live_joins = r.has_source_lanes = r.logs_results_once = false; }

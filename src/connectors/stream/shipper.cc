@@ -74,6 +74,7 @@ class ShipperSource final : public Source {
   }
 
   SourceTraits traits() const override { return logs_->traits(); }
+  SeparateInputs* separate_inputs() override { return logs_->separate_inputs(); }
   void partitions(const std::function<void(const PartitionInfo&)>& each) override { logs_->partitions(each); }
   bool is_caught_up() const override { return logs_->is_caught_up(); }
   bool is_filled() override { return logs_->is_filled(); }

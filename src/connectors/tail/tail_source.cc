@@ -40,7 +40,8 @@ class TailSource final : public Source {
       epochs.push_back({logged.record.shares[0].splits, *std::move(position)});
     }
     tail_.emplace(context_.graph, epochs, context_.directory, context_.note);
-    return discover().status();
+    const Status found = discover().status();
+    return context_.graph.isolates_failures ? Ok() : found;  // The next look fails too, and stops only this table.
   }
 
   StatusOr<int64_t> discover() override {

@@ -75,7 +75,9 @@ uint32_t revision_number(const JobSpec& job, uint32_t level) {
 }  // namespace
 
 uint32_t required_level(const SubmittedJob& job) {
-  if (job.graph.revision > kRevision050 || has_circuit(job.graph) || !job.former_circuits.empty()) return kLevel060;
+  if (job.graph.revision > kRevision050 || has_circuit(job.graph) || !job.former_circuits.empty() ||
+      job.graph.isolates_failures)
+    return kLevel060;
   for (const std::vector<TaskId> starts = group_starts(job.graph); const uint32_t group : job.filled)
     if (fill_replaces_state(job.graph.tasks[starts.at(group).value])) return kLevel060;
   if (job.graph.revision > kTypesRevision || std::ranges::any_of(job.graph.tasks, needs_temporal_level))

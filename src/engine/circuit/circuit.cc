@@ -1,6 +1,7 @@
 #include "engine/circuit/circuit.h"
 
 #include <algorithm>
+#include <set>
 #include <span>
 
 #include "base/check.h"
@@ -129,6 +130,23 @@ void Circuit::discard() { RS_CHECK(false, "the task holds the open epoch of a ci
 
 void Circuit::seal() { changes_.clear(); }
 
+// I4: a member lacks input if any channel before it does.
+void Circuit::pass_lack_of_input(const ClosedEpoch& closed) {
+  if (closed.lacking_channels == lacking_channels_) return;
+  lacking_channels_ = closed.lacking_channels;
+  std::set<ChannelId> channels;
+  for (const size_t in : lacking_channels_) channels.insert(host_.spec.in[in]);
+  for (const auto& member : members_) {
+    const TaskSpec& spec = graph_.tasks[member->id().value];
+    std::vector<size_t> own;
+    for (size_t in = 0; in < spec.in.size(); ++in)
+      if (channels.contains(spec.in[in])) own.push_back(in);
+    for (const OutputSpec& output : spec.outputs)
+      if (!own.empty()) channels.insert(output.channels.begin(), output.channels.end());
+    member->set_lacking_channels(std::move(own));
+  }
+}
+
 // All members run in the first epoch of an incarnation, in which an aggregate without a key emits its row (R5), and a
 // gate releases the result of a fill. They also run when the first copy of the input is complete (V3), and at the end.
 bool Circuit::has_work(CircuitMember* member, const ClosedEpoch& closed) const {
@@ -150,6 +168,7 @@ StatusOr<bool> Circuit::step(CircuitMember* member, const ClosedEpoch& closed, u
 // The members keep the parts of a large epoch until the last one has come (R1).
 StatusOr<bool> Circuit::run(const ClosedEpoch& closed, io::Wake* wake) {
   if (closed.partial && !broken(Variant::kCircuitRunsEachPart)) return true;
+  if (!closed.partial) pass_lack_of_input(closed);
   for (uint64_t step_bytes = 0; next_ < members_.size();) {
     if (step_bytes >= kChunkBytes) {
       uint64_t changed_bytes = 0;

@@ -53,6 +53,7 @@ class Circuit final : public StatefulOperator {
   CircuitMember* find(TaskId id) const;
   Input input_of(ChannelId channel) const;
   void connect(CircuitMember* member);
+  void pass_lack_of_input(const ClosedEpoch& closed);
   bool has_work(CircuitMember* member, const ClosedEpoch& closed) const;
   StatusOr<bool> step(CircuitMember* member, const ClosedEpoch& closed, uint64_t* step_bytes);
 
@@ -64,8 +65,9 @@ class Circuit final : public StatefulOperator {
   std::vector<Input> inputs_;                            // For each in-channel of the task.
   std::unique_ptr<AggregateState> state_;
   std::vector<Chunk> changes_;
-  size_t next_ = 0;                  // The members before this one have applied the closing epoch.
-  std::optional<bool> was_filling_;  // In the last epoch of this incarnation.
+  size_t next_ = 0;                       // The members before this one have applied the closing epoch.
+  std::optional<bool> was_filling_;       // In the last epoch of this incarnation.
+  std::vector<size_t> lacking_channels_;  // Those of the task that the members know of.
   int64_t members_ns_ = 0;
 
   struct TakeOver {

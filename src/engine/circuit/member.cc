@@ -41,6 +41,11 @@ void CircuitMember::receive(size_t in, Chunk chunk) {
   input_.emplace_back(in, spool_.keep(std::move(chunk)));
 }
 
+void CircuitMember::set_lacking_channels(std::vector<size_t> channels) {
+  has_other_lack_ |= channels != lacking_channels_;
+  lacking_channels_ = std::move(channels);
+}
+
 void CircuitMember::made(size_t out, Chunk chunk) {
   counters_.tuples_out.add(chunk.tuples);
   counters_.outputs[output_of_.at(out)].tuples.add(chunk.tuples);
@@ -54,6 +59,7 @@ void CircuitMember::begin_epoch(Epoch epoch, const SetClocks& clocks) {
   if (bytes > spool_.limit_bytes())
     std::ranges::stable_sort(input_, {}, [](const auto& entry) { return entry.second.origin.split; });
   is_in_epoch_ = has_changed_ = true;
+  has_other_lack_ = false;
   flushes_ = 0;
   deadline_.reset();
   router_.begin(epoch, Origin{id_});
@@ -84,7 +90,8 @@ StatusOr<bool> CircuitMember::step(const ClosedEpoch& closed, const SetClocks& c
                          .time_ns = closed.time_ns,
                          .progress = closed.progress,
                          .partial = !input_.empty(),
-                         .is_filling = closed.is_filling};
+                         .is_filling = closed.is_filling,
+                         .lacking_channels = lacking_channels_};
   io::Wake wake;
   RS_ASSIGN_OR_RETURN(has_run, work_->run(part, &wake));
   RS_CHECK(has_run || wake.kind == io::Wake::Kind::kAgain, "an operator of a circuit waits for nothing");

@@ -32,7 +32,8 @@ class CircuitMember final : ChunkSink {
   Deadline deadline();
 
   void receive(size_t in, Chunk chunk);  // `in` is an index into TaskSpec::in.
-  bool has_input() const { return !input_.empty(); }
+  bool has_input() const { return !input_.empty() || has_other_lack_; }
+  void set_lacking_channels(std::vector<size_t> channels);  // See ClosedEpoch. A change counts as input.
 
   // Applies an epoch whose input has all been received. It does a few MiB of work, adds them to *step_bytes, appends
   // the operator's changes to *changes as payloads of a circuit, and returns true after the last step.
@@ -59,6 +60,8 @@ class CircuitMember final : ChunkSink {
   std::vector<Receiver> receivers_;
   std::vector<size_t> output_of_;  // For each out-channel, the index of its OutputSpec.
   std::deque<std::pair<size_t, Chunk>> input_;
+  std::vector<size_t> lacking_channels_;
+  bool has_other_lack_ = false;  // They have changed since its last epoch.
   bool is_in_epoch_ = false;
   bool has_part_ = false;             // The operator has been given a part that it has not finished.
   bool has_changed_ = true;           // Since note_durable().

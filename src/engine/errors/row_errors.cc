@@ -1,6 +1,7 @@
 #include "engine/errors/row_errors.h"
 
 #include <algorithm>
+#include <array>
 #include <tuple>
 #include "base/bytes.h"
 #include "base/check.h"
@@ -10,6 +11,7 @@ namespace rs {
 namespace {
 
 constexpr unsigned kBucketBits = 8, kOwnerShift = 32;
+constexpr uint32_t kStopBit = 1U << 31;
 
 uint64_t key_of_owner(uint32_t owner) { return uint64_t{owner} << kOwnerShift; }
 
@@ -34,6 +36,18 @@ void RowErrors::add_row(const Status& error) {
   if (count.rows > 0 && std::tie(count.message, count.row, count.next) > std::tie(sum.message, sum.row, sum.next))
     sum = std::move(count);
   sum.rows = rows;
+}
+
+void RowErrors::add_appended_row(const Status& error) { add_row(with_failed_row(error, {.weight = 1})); }
+
+void RowErrors::add_stop(const Status& error) {
+  RowErrors row;
+  row.add_appended_row(error);
+  for (const auto& [key, count] : row.counts_) add_count(key | kStopBit, count);
+}
+
+bool RowErrors::has_stop() const {
+  return std::ranges::any_of(counts_, [](const auto& each) { return (each.first & kStopBit) != 0; });
 }
 
 // The message is that of the last insertion, which is the most likely to have remained.
@@ -82,7 +96,7 @@ void RowErrors::erase_owner(uint32_t owner) {
 Status RowErrors::first() const {
   if (counts_.empty()) return Ok();
   const auto& [key, count] = *counts_.begin();
-  const ErrorRow* const code = find_error(static_cast<int>(static_cast<uint32_t>(key) >> kBucketBits));
+  const ErrorRow* const code = find_error(static_cast<int>((static_cast<uint32_t>(key) & ~kStopBit) >> kBucketBits));
   ErrorDetails details;
   if (!count.row.empty()) details.emplace_back("tuple", count.row);
   if (!count.next.empty()) details.emplace_back("next", count.next);
@@ -114,6 +128,18 @@ StatusOr<RowErrors> RowErrors::decode(std::string_view bytes) {
 Chunk RowErrors::to_chunk(Epoch epoch, const Origin& origin) const {
   RS_CHECK(!empty(), "a chunk has a payload");
   return make_chunk(epoch, origin, PayloadKind::kErrors, encode(), 0);
+}
+
+bool is_malformed_line(const Status& error) {
+  using enum ErrorId;
+  return std::ranges::count(std::array{kBrokenJson, kBrokenCsv, kRowWidth, kNoMatch}, error_id(error)) > 0;
+}
+
+bool is_caused_by_rows(const Status& error) {
+  using enum ErrorId;
+  constexpr std::array kIds = {kValueType,     kNotANumber,  kNumberOverflow,  kDuplicateKey,
+                               kNegativeCount, kLineTooLong, kNeedsRetractions};
+  return std::ranges::count(kIds, error_id(error)) > 0;
 }
 
 }  // namespace rs

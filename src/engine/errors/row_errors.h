@@ -22,6 +22,10 @@ class RowErrors {
 
   // Counts the row of an error that has a FailedRow. This alone may leave a count of zero, which given_to() removes.
   void add_row(const Status& error);
+  // These two add an error that nothing takes back: that of an appended row (I1), or one that stops an operator (I2).
+  void add_appended_row(const Status& error);
+  void add_stop(const Status& error);
+  bool has_stop() const;
   void add(const RowErrors& changes);
   // Adds the sum of an epoch's changes, and returns those that had an effect. No count falls below zero, because a
   // quarantine takes an insertion whose deletion still arrives here.
@@ -46,7 +50,10 @@ class RowErrors {
 
   void add_count(uint64_t key, const Count& change);
 
-  std::map<uint64_t, Count> counts_;  // A key has the owner, the error code and the bucket.
+  std::map<uint64_t, Count> counts_;  // A key has the owner, a bit for a stop, the error code and the bucket.
 };
+
+bool is_malformed_line(const Status& error);  // No query could use the line.
+bool is_caused_by_rows(const Status& error);  // Any machine would fail so on the same rows.
 
 }  // namespace rs

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "base/variants.h"
+#include "engine/errors/kept_errors.h"
 #include "engine/errors/place.h"
 #include "engine/framed/records.h"
 #include "engine/framed/session.h"
@@ -528,7 +529,9 @@ bool has_keyed_operator(const Graph& graph, TaskId task) {
 }
 
 std::unique_ptr<AggregateState> make_task_state(const Graph& graph, TaskId task) {
-  if (const OperatorSpecPtr& fold = graph.tasks[task.value].fold) return fold->make_state();
+  if (const OperatorSpecPtr& fold = graph.tasks[task.value].fold)
+    return keeps_errors(graph.tasks[task.value]) ? std::make_unique<KeptErrors>(fold->make_state())
+                                                 : fold->make_state();
   if (has_whole_input(graph.tasks[task.value])) return make_collected_lines();
   if (!has_keyed_operator(graph, task)) return nullptr;
   return framed::make_operator_state(*graph.tasks[task.value].program, nullptr);

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "engine/errors/kept_errors.h"
 #include "engine/log/circuit_log.h"
 #include "engine/log/entries.h"
 #include "engine/log/task_log.h"
@@ -85,8 +86,9 @@ StatusOr<std::string> FormerState::own_entries(const AggregateState& state, std:
   while (!payload.empty()) {
     const size_t bytes = state.entry_bytes(payload);
     if (bytes == 0) return damaged("could not read the state in a log of the previous layout");
-    const KeyGroup group = key_group(hash64(aggregate::entry_key(payload)));
-    if (owner_of(group, stage_.tasks) == stage_.number) own.append(payload.substr(0, bytes));
+    const KeyGroup group = key_group(hash64(KeptErrors::is_own(payload) ? "" : aggregate::entry_key(payload)));
+    if (owner_of(group, stage_.tasks) == stage_.number || KeptErrors::begins_with_errors(payload))
+      own.append(payload.substr(0, bytes));
     payload.remove_prefix(bytes);
   }
   return own;

@@ -71,8 +71,8 @@ std::string encode(const EpochRecord& record) {
   RS_CHECK(record.finals.size() == record.digests.size(), "each channel has its flag and its digest");
   std::string out;
   put_varint(&out, record.epoch.value);
-  out.push_back(
-      static_cast<char>((record.final ? 1 : 0) | (record.outputs_from_state ? 2 : 0) | (record.is_filling ? 4 : 0)));
+  out.push_back(static_cast<char>((record.final ? 1 : 0) | (record.outputs_from_state ? 2 : 0) |
+                                  (record.is_filling ? 4 : 0) | (record.lacks_input ? 8 : 0)));
   put_fixed<int64_t>(&out, record.time_ns);
   put_varint(&out, record.finals.size());
   for (size_t in = 0; in < record.finals.size(); ++in) {
@@ -95,6 +95,7 @@ EpochRecord get_epoch(ByteReader* in) {
   record.final = (flags & 1) != 0;
   record.outputs_from_state = (flags & 2) != 0;
   record.is_filling = (flags & 4) != 0;
+  record.lacks_input = (flags & 8) != 0;
   record.time_ns = in->fixed<int64_t>();
   uint64_t channels = in->varint();
   for (uint64_t c = 0; c < channels && in->ok(); ++c) {

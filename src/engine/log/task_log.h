@@ -73,7 +73,7 @@ struct EpochRecord {
   uint64_t offset = 0, length = 0, digest = 0;  // file sink: where the epoch's bytes stand
   uint64_t tuples = 0;                          // file sink: written so far, this epoch included
   std::optional<TimeRecord> time = {};
-  bool is_filling = false;  // See ClosedEpoch.
+  bool is_filling = false, lacks_input = false;  // See ClosedEpoch.
 };
 
 struct SourceShare {  // what one source task has of an epoch

@@ -73,6 +73,12 @@ Split Pacer::add(size_t source, const Offer& offer, int64_t now_ns) {
   return split;
 }
 
+void Pacer::discard_splits(const std::set<uint64_t>& numbers) {
+  for (SourceShare& share : plans_.at(open_).shares)
+    std::erase_if(share.splits, [&numbers](const Split& split) { return numbers.contains(split.number); });
+  ends_after_batch_ = input_done_ = false;
+}
+
 void Pacer::end_input() { (is_within_batch_ ? ends_after_batch_ : input_done_) = true; }
 
 void Pacer::set_within_batch(bool is_within) {

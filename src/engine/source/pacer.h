@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "engine/graph.h"
@@ -42,7 +43,9 @@ class Pacer {
   uint64_t made_bytes() const { return made_; }
   void close_soon() { full_ = true; }                // The open epoch has used up the memory that it may take.
   void open_now(int64_t now_ns) { opened(now_ns); }  // The open epoch has to close even if it gets no split.
-  void end_input();                                  // Nothing will come any more, except for the rest of a batch.
+  // Takes these splits out of the open epoch, which then need not be the last. Their numbers are not used again.
+  void discard_splits(const std::set<uint64_t>& numbers);
+  void end_input();  // Nothing will come any more, except for the rest of a batch.
   // See SplitEnumerator::is_within_batch(). Meanwhile, the open epoch is never due.
   void set_within_batch(bool is_within);
   bool is_within_batch() const { return is_within_batch_; }

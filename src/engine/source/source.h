@@ -180,9 +180,30 @@ struct SourceTraits {
   bool partitioned = false;
 };
 
+// What a source with several inputs offers in a job that isolates failures, so that one input can stop alone (I3). A
+// set of inputs has a bit for each.
+class SeparateInputs {
+ public:
+  struct State {
+    uint64_t lines_left = UINT64_MAX;  // The task sets it. At zero the input is paused, and its connector is not asked.
+    bool has_failed = false;           // Its connector has returned an error. The task resets it.
+    std::string outage = {};           // See SourceContext::waits.
+    bool is_filled = false;            // See SplitEnumerator::is_filled(), which sets it.
+    uint64_t lag_bytes = 0;
+  };
+  virtual ~SeparateInputs() = default;
+  virtual State& state_of(size_t input) = 0;
+  virtual uint64_t companions_of(size_t input) const = 0;  // Those that share its transactions, including itself.
+  // Opens these inputs again after the records, as a restart would. REQUIRES: they include their companions.
+  virtual Status reopen(uint64_t inputs, std::span<const LoggedSource> records) = 0;
+};
+
 class Source : public SplitEnumerator, public SplitReading {
  public:
   virtual SourceTraits traits() const = 0;
+  virtual SeparateInputs* separate_inputs() { return nullptr; }
+  // It is equal for the inputs of a job that get their transactions through one connection.
+  virtual const void* connection() const { return this; }
 };
 
 // When the pacer next needs its input, by Clock::now_ns(). A source that asks a server may ask less often accordingly.

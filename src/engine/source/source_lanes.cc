@@ -66,6 +66,11 @@ void SourceLanes::discard() {
     if (lane != nullptr) lane->pipeline.discard();
 }
 
+void SourceLanes::reset(size_t input) {
+  for (const std::unique_ptr<Lane>& lane : lanes_)
+    if (lane != nullptr) lane->pipeline.reset(input);
+}
+
 uint64_t SourceLanes::held_bytes() const {
   return lanes_[0]->pipeline.held_bytes() + (lanes_[1] != nullptr ? lanes_[1]->pipeline.held_bytes() : 0);
 }

@@ -28,6 +28,7 @@ class SourceLanes {
 
   void end_epoch();
   void discard();
+  void reset(size_t input);  // See SourcePipeline.
   uint64_t held_bytes() const;
 
  private:

@@ -42,7 +42,7 @@ Status SourceTask::pace(io::Wake* wake) {
     RS_RETURN_IF_ERROR(live_ ? take_lines(now, wake) : deal(now));
     pacer_->set_within_batch(source_->is_within_batch());
     note_fill(pacer_->open());
-    if ((source_->has_moved() || pacer_->open() == filled_in_) && !pacer_->input_done()) pacer_->open_now(now);
+    if ((source_->has_moved() || needs_epoch(pacer_->open())) && !pacer_->input_done()) pacer_->open_now(now);
     tick(now, wake);
   }
   close_if_due(now, live_ ? live_->waits() : source_->is_caught_up(), wake);
@@ -53,6 +53,7 @@ Status SourceTask::pace(io::Wake* wake) {
 
 // Each incarnation finds out anew, and then needs an epoch to say so (V3).
 void SourceTask::note_fill(Epoch open) {
+  if (health_) observe_inputs(open);
   for (size_t input = 0; reports_caught_up_ && input < graph_.inputs(); ++input)
     if (source_->is_current(input)) current_inputs_[open] |= uint64_t{1} << input;
   if (filled_in_ || !source_->is_filled()) return;
@@ -218,6 +219,7 @@ void SourceTask::close_epoch() {
   schedule_.rests_until_ns = 0;
   closing_ = {pacer_->close(world_.clock->wall_ns(), splits_left), time_.done_inputs()};
   closing_->record.position = source_->position();
+  if (health_) unfilled_inputs_[closing_->record.epoch] = health_->close_epoch();
   if (world_.key_filters != nullptr)
     world_.key_filters->note_ended_inputs(closing_->done_inputs, closing_->record.epoch);
 }

@@ -2,7 +2,6 @@
 #include <array>
 
 #include "base/check.h"
-#include "engine/errors/place.h"
 #include "engine/source/source_task.h"
 #include "format/text/scan.h"
 
@@ -13,6 +12,8 @@ bool SourceTask::has_plain_text(const Split& split) {
          source_->refusal(split).ok();
 }
 
+// A split that has been taken is processed even if the other one fails, because its input may go on (I3).
+//
 // The source chooses the second split as if the first had advanced its partition's watermark as usual. The clock of a
 // partition serves one thread, so two splits of that partition take turns.
 Status SourceTask::take_pair(const Split& first, const Offer& offer, int64_t now_ns) {
@@ -29,18 +30,23 @@ Status SourceTask::take_pair(const Split& first, const Offer& offer, int64_t now
       return of == input && each == partition ? held_back(watermark, -split_span_micros_) : known(of, each);
     };
   }
-  RS_ASSIGN_OR_RETURN(piece, live_->next(now_ns, demand));
-  if (piece.offer.kind == Offer::Kind::kEnd) pacer_->end_input();
-  if (piece.offer.kind != Offer::Kind::kSplit) return process(epoch, first, offers[0]);
-  offers[1] = piece.offer;
-  const std::array splits = {first, pacer_->add(0, piece.offer, now_ns)};
+  const StatusOr<LiveInput::Piece> piece = live_->next(now_ns, demand);
+  if (piece.ok() && piece->offer.kind == Offer::Kind::kEnd) pacer_->end_input();
+  if (!piece.ok() || piece->offer.kind != Offer::Kind::kSplit) {
+    const Status processed = process(epoch, first, offers[0]);
+    return piece.ok() ? processed : piece.status();
+  }
+  offers[1] = piece->offer;
+  const std::array splits = {first, pacer_->add(0, piece->offer, now_ns)};
   const bool shares_clock =
       time_.has_clocks() && time_.input_of(splits[1]) == input && source_->partition_of(splits[1]) == partition;
   if (shares_clock || lanes_.lane_of(splits[0]) == lanes_.lane_of(splits[1]) || !has_plain_text(splits[1])) {
-    RS_RETURN_IF_ERROR(process(epoch, first, offers[0]));
+    Status processed = process(epoch, first, offers[0]);
+    if (!processed.ok() && (!health_ || time_.input_of(splits[1]) == input)) return processed;
     const int64_t reached = time_.has_clocks() ? time_.watermark_of(input, partition) : kNoWatermark;
     if (watermark != kNoWatermark && reached != kEndOfTime) split_span_micros_ = reached - watermark;
-    return process(epoch, splits[1], offers[1]);
+    processed.Update(process(epoch, splits[1], offers[1]));
+    return processed;
   }
   return process_pair(splits, offers);
 }
@@ -64,6 +70,7 @@ Status SourceTask::process_pair(std::span<const Split, 2> splits, std::span<cons
   };
   lanes_.run_both(
       world_.runner, lanes_.lane_of(splits[0]), [&] { run(0); }, [&] { run(1); });
+  Status all;
   for (size_t i = 0; i < splits.size(); ++i) {
     counters_.tuples_in.add(tuples[i]);
     if (!results[i].ok()) {
@@ -71,10 +78,11 @@ Status SourceTask::process_pair(std::span<const Split, 2> splits, std::span<cons
       if (fault.offset)
         fault.line =
             counters_.tuples_in.get() - count_newlines(offers[i].lines.substr(*fault.offset - splits[i].begin)) + 1;
-      return placed(results[i], source_->place(splits[i], fault));
+      all.Update(bad_split({epoch, splits[i]}, offers[i].lines, fault, results[i]));
+      continue;
     }
     count_processed({epoch, splits[i]}, tuples[i]);
   }
-  return Ok();
+  return all;
 }
 }  // namespace rs

@@ -57,7 +57,7 @@ void SourceTask::report_intake() {
   const bool has_splits = draft != drafts_.end() && !draft->second.done.empty();
   const bool follows = graph_.policy.tick_ns == 0 && time_.lags_behind(intake_.idle_watermarks);
   SourceReport report{.epoch = epoch,
-                      .has_input = has_splits || follows || source_->has_moved() || epoch == filled_in_,
+                      .has_input = has_splits || follows || source_->has_moved() || needs_epoch(epoch),
                       .full = is_full(epoch),
                       .caught_up = partitions_ended_ || graph_.policy.rate > 0 || source_->is_caught_up(),
                       .ended = partitions_ended_ && !has_splits && (!recording_ || reported_.ended),

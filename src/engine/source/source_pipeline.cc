@@ -27,11 +27,11 @@ Status with_tuple(const Status& error, std::string_view json) {
 
 SourcePipeline::Path::Path(const Graph& graph, const TaskSpec& task, size_t input, ChunkSink* sink)
     : router(task, sink, graph.max_line_bytes, input), chain(task, &router, input) {
-  if (graph.quarantines_only_late_rows) router.keep_only_late_rows();
+  if (graph.quarantines_only_late_rows && !graph.source_of(input).quarantines) router.keep_only_late_rows();
 }
 
 SourcePipeline::SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSink* sink)
-    : graph_(graph), task_(task), sink_rejects_rows_(std::ranges::any_of(graph.tasks, rejects_rows)) {
+    : graph_(graph), task_(task), sink_(sink), sink_rejects_rows_(std::ranges::any_of(graph.tasks, rejects_rows)) {
   RS_CHECK(task.joined_chains.size() == graph.joined.size(), "a source has a chain for each input");
   for (size_t input = 0; input < graph.inputs(); ++input) inputs_.push_back({make_path(input, sink)});
 }
@@ -39,12 +39,14 @@ SourcePipeline::SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSi
 std::unique_ptr<SourcePipeline::Path> SourcePipeline::make_path(size_t input, ChunkSink* sink) {
   auto path = std::make_unique<Path>(graph_, task_, input, sink);
   path->router.set_refuse(std::bind_front(&SourcePipeline::refuse, this));
+  path->router.set_failed(std::bind_front(&SourcePipeline::keep_failed_line, this));
   return path;
 }
 
 void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view name, size_t input, SetClocks clocks) {
   RS_CHECK(input < inputs_.size(), "a split belongs to an input of the job");
   input_ = input;
+  fault_.reset();
   name_ = name;
   place_of_ = nullptr;
   first_line_.clear();
@@ -80,6 +82,8 @@ void SourcePipeline::discard() {
   }
 }
 
+void SourcePipeline::reset(size_t input) { inputs_.at(input) = {make_path(input, sink_)}; }
+
 uint64_t SourcePipeline::held_bytes() const {
   uint64_t bytes = 0;
   for (const Input& input : inputs_) bytes += input.path->router.held_bytes();
@@ -105,6 +109,7 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   const bool starts_file = offset == 0;
   text.remove_prefix(skipped);
   offset += skipped;
+  file_ = file;
   offset_ = offset;
   text_ = text;
   typed_ = typed;
@@ -191,6 +196,21 @@ Status SourcePipeline::refuse(std::string_view line, const Status& why, uint32_t
   RS_ASSIGN_OR_RETURN(whole, is_typed ? typed_->whole_row(at - offset_) : std::string());
   router().keep(is_typed ? whole : line, why, at, place(at), fork);
   return Ok();
+}
+
+// The refused text may be a part of a line, or something that a stage has made of one.
+void SourcePipeline::keep_failed_line(std::string_view line, uint32_t fork) {
+  if (!traced_ && !lies_in(line, text_)) {
+    refused_changed_ = true;
+    return;
+  }
+  const size_t within = (traced_ ? *traced_ : offset_of(line)) - offset_;
+  const size_t begin = text_.substr(0, within).rfind('\n') + 1, end = text_.find('\n', begin) + 1;
+  router().keep_failed_line(fork, offset_ + begin,
+                            {.slot = static_cast<uint32_t>(input_),
+                             .file = file_,
+                             .file_name = name_,
+                             .text = typed_ != nullptr ? "" : std::string(text_.substr(begin, end - begin))});
 }
 
 uint64_t SourcePipeline::offset_of(std::string_view line) const {

@@ -26,7 +26,8 @@ class SourcePipeline {
   void use_filters(std::span<const OutputFilter> filters) { router().use_filters(filters); }  // For that input too.
   void end_split();
   void end_epoch();
-  void discard();  // what is open
+  void discard();            // what is open
+  void reset(size_t input);  // After an error in that input, it makes its operators anew. Their taps end.
   uint64_t held_bytes() const;
   Chain* chain(size_t number);  // See Task::chain().
   // Where the line stands that ended the job; none: it was no line's fault.
@@ -47,6 +48,7 @@ class SourcePipeline {
   ChunkRouter& router() { return inputs_[input_].path->router; }
   uint64_t preamble_bytes(uint32_t file, uint64_t offset, std::string_view text) const;
   Status refuse(std::string_view line, const Status& why, uint32_t fork = 0);
+  void keep_failed_line(std::string_view line, uint32_t fork);
   Status trace(const Batch& batch, const Status& untraced, std::vector<std::optional<PartitionClock>> clocks);
   uint64_t offset_of(std::string_view line) const;
   InputPlace block_place();
@@ -54,6 +56,7 @@ class SourcePipeline {
 
   const Graph& graph_;
   const TaskSpec& task_;
+  ChunkSink* const sink_;
   const bool sink_rejects_rows_;
   std::vector<Input> inputs_;
   Selection short_lines_;
@@ -63,6 +66,7 @@ class SourcePipeline {
   std::string name_;  // The name of its file or stream.
   std::function<std::string(uint64_t)> place_of_;
   std::string first_line_;  // What place_of_ calls the first line of the split.
+  uint32_t file_ = 0;
   uint64_t offset_ = 0;
   std::string_view text_;
   const TypedRows* typed_ = nullptr;

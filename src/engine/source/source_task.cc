@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
-#include "engine/errors/place.h"
 #include "engine/log/log_progress.h"
 #include "engine/spill/scratch.h"
 #include "format/binary_input.h"
@@ -37,7 +36,11 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
           .woken = woken_,
           .note = [this](const std::string& text) { world_.events->task_noted(id_, text); },
           .resent = [this](std::string_view lines) { count_resent(lines); },
-          .waits = [this](const std::string& cause) { world_.events->task_waits_for_server(id_, cause); },
+          .waits =
+              [this](const std::string& cause) {
+                if (health_) health_->note_outage(cause);
+                world_.events->task_waits_for_server(id_, cause);
+              },
           .schedule = world.rests ? &schedule_ : nullptr,
       })),
       traits_(source_->traits()),
@@ -48,6 +51,9 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
       skew_(graph.sources.size()),
       reports_(graph.sources.size(), graph.inputs(), clock_sets_of(spec()).size()) {
   RS_CHECK(traits_.sequential || !traits_.partitioned, "partitions are read in order");
+  if (graph.isolates_failures)
+    health_.emplace(graph, source_.get(), world.clock->now_ns(),
+                    [this](const std::string& text) { world_.events->task_noted(id_, text); });
   if (!awaits_input(graph) || (!is_pacer() && !traits_.partitioned)) outbox_.note_filled(filled_in_.emplace());
 }
 
@@ -148,6 +154,7 @@ void SourceTask::outbox_base(Epoch base) {
 
 void SourceTask::close_outbox(const SourceRecord& record) {
   report_caught_up(record);
+  if (health_) report_lack(record.epoch);
   outbox_.close(record.epoch, record.shares[0].final, record.time_ns, time_.output_watermarks(record),
                 SourceTime::output_statuses(record));
   outbox_.release(record.epoch);
@@ -164,6 +171,7 @@ void SourceTask::control(const Message& message) {
   if (const auto* drain = std::get_if<Drain>(&message.body)) {
     RS_CHECK(pacer_, "only the pacer takes in");
     if (drain->for_good) pacer_->end_input();
+    ends_for_good_ |= drain->for_good;
     drain_ |= !drain->for_good;
   } else if (pacer_) {
     pacer_message(message);
@@ -192,9 +200,7 @@ StatusOr<io::Wake> SourceTask::work() {
     outbox_.pump();
     wake.kind = io::Wake::Kind::kAgain;
   }
-  if (traits_.partitioned) RS_RETURN_IF_ERROR(read_partitions(&wake));
-  if (pacer_ && traits_.partitioned) pace_partitions(&wake);
-  if (pacer_ && !traits_.partitioned) RS_RETURN_IF_ERROR(pace(&wake));
+  RS_RETURN_IF_ERROR(take_input(&wake));
   if (!queue_.empty() && !outbox_.congested() && outbox_.may_open(queue_.front().epoch) && dealt_at_hand() &&
       !awaits_filter(queue_.front())) {
     RS_RETURN_IF_ERROR(work_split());
@@ -209,7 +215,8 @@ StatusOr<io::Wake> SourceTask::work() {
   }
   if (count_due_ns_ && (drain_ || world_.clock->now_ns() >= *count_due_ns_)) log_count();
   wake_by(&wake, count_due_ns_.value_or(kNever));
-  if (drain_ && pacer_ && nothing_open()) report_drained();
+  if (!failures_.empty() && is_ready_to_stop_input()) wake.kind = io::Wake::Kind::kAgain;
+  if (drain_ && pacer_ && failures_.empty() && nothing_open()) report_drained();
   return wake;
 }
 
@@ -311,6 +318,10 @@ void SourceTask::count_processed(const Dealt& dealt, uint64_t tuples) {
   draft.tuples += tuples;
   draft.bytes += split.end - split.begin;
   draft.done.push_back(split);
+  if (health_) {
+    draft.input_tuples[time_.input_of(split)] += tuples;
+    health_->note_rows(time_.input_of(split), world_.clock->now_ns());
+  }
   if (!pacer_ || epoch != pacer_->open() || !lanes_.pipeline(lanes_.lane_of(split)).carries_partitions()) return;
   // A stream stores the name of the partition for each run of an epoch, and has limited room for them.
   constexpr uint64_t kEpochNameBytes = 128u << 10, kBytesBesideName = 24;
@@ -351,7 +362,7 @@ Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetC
   const bool has_text = !text.empty() && source_->offers_text(split);
   const Status read =
       !has_text ? source_->read(split, Source::Purpose::kProcess, process_block) : process_block(split.begin, text);
-  if (!read.ok()) return placed(read, source_->place(split, fault));
+  if (!read.ok()) return bad_split(dealt, has_text ? text : std::string_view(), fault, read);
   pipeline->end_split();
   return Ok();
 }

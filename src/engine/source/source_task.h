@@ -9,6 +9,7 @@
 #include <span>
 
 #include "engine/log/task_log.h"
+#include "engine/source/input_health.h"
 #include "engine/source/live_input.h"
 #include "engine/source/pacer.h"
 #include "engine/source/source.h"
@@ -41,6 +42,7 @@ class SourceTask : public Task, ChunkSink {
     // The key filters of an input are chosen with its first split, and stay the same for the rest of the epoch.
     std::vector<OutputFilter> filters;
     std::set<size_t> begun_inputs;
+    std::map<size_t, uint64_t> input_tuples;  // They are counted only if the job isolates failures.
   };
   struct LoggedCount {
     uint64_t position = 0;
@@ -75,6 +77,7 @@ class SourceTask : public Task, ChunkSink {
   Status pace(io::Wake* wake);
   void report_caught_up(const SourceRecord& record);
   void note_fill(Epoch open);
+  bool needs_epoch(Epoch open) const { return open == filled_in_ || open == input_filled_in_; }  // To say so.
   void report_symptoms(IntakeLimit limit, int64_t now_ns);
   Status take_lines(int64_t now_ns, io::Wake* wake);
   Status take_split(const Offer& offer, int64_t now_ns);
@@ -106,6 +109,16 @@ class SourceTask : public Task, ChunkSink {
   void report_intake();
   void pace_partitions(io::Wake* wake);
   void take_intake(const PacerIntake& intake);
+
+  // In a job that isolates failures (I3, I4). These are defined in source_stops.cc.
+  Status take_input(io::Wake* wake);
+  // Returns the error with its place. `text` is empty unless the source has offered the lines.
+  Status bad_split(const Dealt& dealt, std::string_view text, const Fault& fault, const Status& why);
+  bool is_ready_to_stop_input() const;
+  Status stop_input(const InputHealth::Failure& failure);
+  Status discard_open_splits(uint64_t inputs);
+  void observe_inputs(Epoch open);
+  void report_lack(Epoch epoch);
 
   // Key filters (E3). These are defined in source_filters.cc.
   bool awaits_filter(const Dealt& dealt) const;
@@ -158,7 +171,8 @@ class SourceTask : public Task, ChunkSink {
     double bytes = 0, ns = 0;  // Moving sums over the last few epochs.
     int64_t last_ns = 0;
   } recent_input_;
-  int64_t looked_ahead_ns_ = 0;  // When the idle pacer last searched for its next deadline.
+  int64_t looked_ahead_ns_ = 0;        // When the idle pacer last searched for its next deadline.
+  std::optional<InputHealth> health_;  // It is set if the job isolates failures.
   const std::unique_ptr<Source> source_;
   const SourceTraits traits_;
   SourceLanes lanes_;
@@ -179,6 +193,11 @@ class SourceTask : public Task, ChunkSink {
   std::map<Epoch, uint64_t> current_inputs_;
   std::vector<int64_t> caught_up_micros_ = std::vector<int64_t>(graph_.inputs());
   size_t next_reader_ = 0;  // While the job keeps up with its input, the source tasks get splits in turn.
+
+  std::vector<InputHealth::Failure> failures_;  // No input is taken until their inputs have been stopped.
+  std::map<Epoch, uint64_t> unfilled_inputs_;   // For each epoch of this incarnation that the outbox has not closed.
+  Epoch input_filled_in_;                       // The last epoch in which a single input was filled after the job.
+  bool ends_for_good_ = false;
 
   // With a partitioned source.
   SourceReports reports_;  // In the pacer.

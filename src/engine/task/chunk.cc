@@ -81,7 +81,7 @@ bool decode_chunk(ByteReader* in, Chunk* chunk) {
   chunk->tuples = in->varint();
   chunk->digest = in->fixed<uint64_t>();
   std::string_view payload = in->string();
-  if (!in->ok() || kind > static_cast<uint8_t>(PayloadKind::kErrors) || payload.empty()) return false;
+  if (!in->ok() || kind > static_cast<uint8_t>(PayloadKind::kFailedLines) || payload.empty()) return false;
   chunk->kind = static_cast<PayloadKind>(kind);
   chunk->payload = std::make_shared<const std::string>(payload);
   return chunk->digest == chunk_digest(*chunk);

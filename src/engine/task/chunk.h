@@ -16,10 +16,11 @@ constexpr size_t kKeyRoom = 4096;           // a stage may make so much more of 
 constexpr size_t kLongestMadeLineBytes = 2 * kLargestLineLimitBytes;  // A longer one fits no frame between tasks.
 
 enum class PayloadKind : uint8_t {
-  kLines,    // complete lines
-  kKeyed,    // varint key length, key, varint line length, line with its '\n'; repeated
-  kEntries,  // partial aggregates (aggregate.h)
-  kErrors,   // See row_errors.h.
+  kLines,        // complete lines
+  kKeyed,        // varint key length, key, varint line length, line with its '\n'; repeated
+  kEntries,      // partial aggregates (aggregate.h)
+  kErrors,       // See row_errors.h.
+  kFailedLines,  // See kept_errors.h.
 };
 
 // Where a chunk's content comes from: the last source or DURABLE task behind it, and the position there (E3). A

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/failed_row.h"
+#include "base/fields.h"
 #include "base/hash.h"
 #include "engine/log/entries.h"
 #include "engine/task/line_limit.h"
@@ -96,6 +97,7 @@ void ChunkRouter::discard() {
   for (Group& group : groups_) {
     for (Builder& builder : group.builders) builder = {};
     group.errors = {};
+    group.failed_lines.clear();
     if (!group.combiner) continue;
     group.combiner = group.spec.combine->make_combiner();
     group.combiner->use_filter(group.filter.get());
@@ -194,7 +196,7 @@ StatusOr<bool> ChunkRouter::refuse_long(const Batch& batch, ChainEnd& end) {
 
 Status ChunkRouter::ChainEnd::refuse(std::string_view line, const Status& why) {
   if (!router->has_quarantine() && error_id(why) == ErrorId::kLateRow) return Ok();  // Its clock has counted it.
-  if (router->count_error(*this, why)) return Ok();
+  if (router->count_error(*this, line, why)) return Ok();
   if (router->refuse_) return router->refuse_(line, why, fork);
   if (!router->keeps(why)) return why;
   router->keep(line, why, 0, "task " + absl::StrReplaceAll(router->task_, {{"\t", "\\t"}, {"\n", "\\n"}}), fork);
@@ -203,13 +205,28 @@ Status ChunkRouter::ChainEnd::refuse(std::string_view line, const Status& why) {
 
 // R9: returns true if the error is on its way to all that would have got the row. With a quarantine, only deletions
 // are counted, because they may take back an error from the time before it was added.
-bool ChunkRouter::count_error(const ChainEnd& end, const Status& why) const {
-  const auto takes_errors = [](const Group* group) { return group->spec.error_owner != 0; };
-  if (end.all_groups.empty() || !std::ranges::all_of(end.all_groups, takes_errors)) return false;
+bool ChunkRouter::count_error(const ChainEnd& end, std::string_view line, const Status& why) const {
   const std::optional<FailedRow> row = failed_row_of(why);
-  if (!row || (keeps(why) && row->weight >= 0)) return false;
-  for (Group* const group : end.all_groups) group->errors.add_row(why);
-  return !keeps(why);
+  const auto is_appended = [](const Group* group) { return group->spec.appended_errors != AppendedErrors::kFail; };
+  const auto is_kept_from = [&](const Group* group) {
+    return keeps(why) && (!is_appended(group) || group->spec.prefers_quarantine || error_id(why) == ErrorId::kLateRow);
+  };
+  const auto takes_it = [&](const Group* group) {
+    if (!is_appended(group)) return group->spec.error_owner != 0 && row && (!is_kept_from(group) || row->weight < 0);
+    return !is_kept_from(group) && (is_caused_by_rows(why) || (!failed_ && is_malformed_line(why)));
+  };
+  if (end.all_groups.empty() || !std::ranges::all_of(end.all_groups, takes_it)) return false;
+  for (Group* const group : end.all_groups)
+    is_appended(group) ? group->errors.add_appended_row(why) : group->errors.add_row(why);
+  const auto keeps_lines = [](const Group* group) { return group->spec.appended_errors == AppendedErrors::kKept; };
+  if (failed_ && std::ranges::any_of(end.all_groups, keeps_lines)) failed_(line, end.fork);
+  return std::ranges::none_of(end.all_groups, is_kept_from);
+}
+
+void ChunkRouter::keep_failed_line(uint32_t fork, uint64_t at, const FailedLine& line) {
+  for (Group* const group : ends_.at(fork)->all_groups)
+    if (group->spec.appended_errors == AppendedErrors::kKept)
+      group->failed_lines.try_emplace(at, line).first->second.result = group->spec.error_owner - 1;
 }
 
 void ChunkRouter::pass_errors(const RowErrors& errors) {
@@ -217,14 +234,28 @@ void ChunkRouter::pass_errors(const RowErrors& errors) {
     if (group.spec.error_owner != 0 && group.version == 0) group.errors.add(errors);
 }
 
-// The errors belong to the empty key, so a rescale takes them to the task that gets their deletions.
 void ChunkRouter::flush_errors(Group& group) {
   if (group.errors.empty()) return;
   const RowErrors errors = std::exchange(group.errors, {}).given_to(group.spec.error_owner - 1);
-  if (errors.empty()) return;
+  if (!errors.empty()) send_errors(group, PayloadKind::kErrors, errors.encode());
+  std::vector<FailedLine> lines;
+  for (size_t bytes = 0; !group.failed_lines.empty();) {
+    const FailedLine& line =
+        lines.emplace_back(std::move(group.failed_lines.extract(group.failed_lines.begin()).mapped()));
+    bytes += sizeof line + line.file_name.size() + line.text.size();
+    if (bytes < kChunkBytes && !group.failed_lines.empty()) continue;
+    send_errors(group, PayloadKind::kFailedLines, write_fields(std::exchange(lines, {})));
+    bytes = 0;
+  }
+}
+
+// The errors belong to the empty key, so a rescale takes them to the task that gets their deletions.
+void ChunkRouter::send_errors(Group& group, PayloadKind kind, std::string payload) {
   const Origin origin{origin_.task, origin_.split, origin_.piece + group.error_pieces++};
   const size_t channel = group.owner.empty() ? 0 : group.owner[key_group(hash64("")).value];
-  sink_->made(group.first_out + channel, errors.to_chunk(epoch_, origin));
+  Chunk chunk = make_chunk(epoch_, origin, kind, std::move(payload), 0);
+  if (group.spec.carries_partitions) chunk.partition = partition_;
+  sink_->made(group.first_out + channel, std::move(chunk));
 }
 
 bool ChunkRouter::keeps(const Status& why) const {

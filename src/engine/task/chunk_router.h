@@ -9,6 +9,7 @@
 
 #include "engine/aggregate.h"
 #include "engine/batch.h"
+#include "engine/errors/kept_errors.h"
 #include "engine/errors/quarantine_row.h"
 #include "engine/errors/row_errors.h"
 #include "engine/graph.h"
@@ -41,6 +42,10 @@ class ChunkRouter : public Emitter {
   // Who knows where lines stand in the input hears of refused ones, and has them kept. Else the place is the task.
   using Refuse = std::function<Status(std::string_view line, const Status& why, uint32_t fork)>;
   void set_refuse(Refuse refuse) { refuse_ = std::move(refuse); }
+  // I1: a source is told of each refused line that a receiver keeps, and passes the original to keep_failed_line().
+  using Failed = std::function<void(std::string_view line, uint32_t fork)>;
+  void set_failed(Failed failed) { failed_ = std::move(failed); }
+  void keep_failed_line(uint32_t fork, uint64_t at, const FailedLine& line);  // It ignores a repetition of `at`.
   bool keeps(const Status& why) const;  // a line that is refused for this; else it ends the job
   // Rows leave in the order of `at`. A row that several forks refuse for the same reason is kept once, unless it is
   // late.
@@ -85,9 +90,10 @@ class ChunkRouter : public Emitter {
     size_t version = 0;  // All versions share the group of an output that does not combine.
     std::unique_ptr<Combiner> combiner;
     std::shared_ptr<const KeySet> filter;
-    std::vector<Builder> builders;  // kHash: one for each channel; else one
-    std::vector<uint32_t> owner;    // kHash: key group -> channel
-    RowErrors errors = {};          // They leave with the open payloads.
+    std::vector<Builder> builders;                     // kHash: one for each channel; else one
+    std::vector<uint32_t> owner;                       // kHash: key group -> channel
+    RowErrors errors = {};                             // They leave with the open payloads.
+    std::map<uint64_t, FailedLine> failed_lines = {};  // So do these, by their offsets.
     uint32_t error_pieces = 0;
   };
   // The end of the input's chain, or of a fork's.
@@ -119,7 +125,8 @@ class ChunkRouter : public Emitter {
   Status pass(const Batch& batch, ChainEnd& end);
   void flush_refused();
   void flush_errors(Group& group);
-  bool count_error(const ChainEnd& end, const Status& why) const;
+  void send_errors(Group& group, PayloadKind kind, std::string payload);
+  bool count_error(const ChainEnd& end, std::string_view line, const Status& why) const;
   void track_place(Builder& builder, std::string_view lines) const;
   void append_lines(Group& group, Builder& builder, std::string_view lines);
   void append_keyed(Group& group, const Batch& batch);
@@ -132,6 +139,7 @@ class ChunkRouter : public Emitter {
   const size_t ends_per_version_;
   std::vector<Refused> refused_;
   Refuse refuse_;
+  Failed failed_;
   SetClocks clocks_;
   bool keeps_only_late_rows_ = false;
   const std::string task_;

@@ -71,7 +71,7 @@ TEST(Chunk, CutBytesAndFlippedPayloadsAreRefused) {
 
 TEST(Chunk, OnlyKnownKindsAndNoEmptyPayloads) {
   for (const auto& [kind, payload] :
-       std::initializer_list<std::pair<uint8_t, std::string>>{{4, "x\n"}, {255, "x\n"}, {0, ""}}) {
+       std::initializer_list<std::pair<uint8_t, std::string>>{{5, "x\n"}, {255, "x\n"}, {0, ""}}) {
     Chunk chunk{Epoch(1), {}, static_cast<PayloadKind>(kind), 1, 0, std::make_shared<const std::string>(payload)};
     chunk.digest = chunk_digest(chunk);
     EXPECT_FALSE(decodes(encoded(chunk))) << int{kind};

@@ -159,7 +159,7 @@ void DurableTask::restore_outputs(const EpochRecord& record, Chunks outputs) {
   }
   for (auto& [out, chunk] : outputs)
     if (!broken(Variant::kLogWithoutOutputs)) outbox_.put(out, std::move(chunk));
-  if (!record.is_filling) outbox_.note_filled(record.epoch);
+  pass_fill(record.epoch, record.is_filling, record.lacks_input);
   const TimeRecord time = record.time.value_or(TimeRecord());
   outbox_.close(record.epoch, record.final, record.time_ns, time.watermarks,
                 broken(Variant::kStatusNotLogged) ? std::vector<InputStatus>() : time.statuses);

@@ -313,8 +313,9 @@ void DurableTask::commit() {
       .digests = closed.digests,
       .outputs_from_state = outputs_follow_from_state(),
       .time = time_.end_epoch(closed, watermarks_after(closed.progress, closed.final), work_->oldest_open_time()),
-      .is_filling = closed.is_filling};
-  if (!closed.is_filling) outbox_.note_filled(closed.epoch);
+      .is_filling = closed.is_filling,
+      .lacks_input = closed.lacks_input()};
+  pass_fill(closed.epoch, record.is_filling, record.lacks_input);
   RS_CHECK(record.digests.size() == record.finals.size(), "a digest for each channel (E7)");
   failpoint("durable.before-commit");
   writer.commit(record);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "engine/errors/error_keeper.h"
 #include "engine/task/key_filter.h"
 #include "engine/task/transport.h"
 
@@ -22,7 +23,12 @@ std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* ch
   context.unstored_sides = spec.unstored_sides;
   context.circuit = circuit;
   if (chain->has_router() && spec.repairs.empty()) context.task = &spec;
-  return spec.fold->make_stateful(context);
+  context.stops_alone = chain->has_router() && (spec.error_handling == ErrorHandling::kByOperator ||
+                                                spec.error_handling == ErrorHandling::kByTask);
+  context.in_views = spec.in_views;
+  std::unique_ptr<StatefulOperator> work = spec.fold->make_stateful(context);
+  return keeps_errors(spec) && work->state() != nullptr ? with_kept_errors(std::move(work), spec, context)
+                                                        : std::move(work);
 }
 
 bool are_combiners_full(const ChunkRouter& router, const Spool& spool) {
@@ -46,6 +52,8 @@ void count_state(const AggregateState& state, TaskCounters* counters) {
 
 void report_row_error(const StatefulOperator& work, TaskId task, std::string* reported, TaskCounters* counters,
                       JobEvents* events) {
+  if (std::vector<ResultSymptoms> results = work.results(); !results.empty())
+    counters->symptoms.set_results(std::move(results));
   std::string error = work.row_error();
   if (error == *reported) return;
   if (reported->empty() || error.empty())

@@ -249,6 +249,7 @@ void Inbox::end(size_t in, const End& end) {
   channel.watermark = end.watermark;
   channel.status = end.status;
   channel.is_filling = end.is_filling;
+  channel.lacks_input = end.lacks_input;
   channel.caught_up_micros = end.caught_up_micros;
   if (broken(Variant::kAckBeforeProcessing)) {
     owner_->inbox_send(in, channel.peer, channel.connection, Ack{end.epoch});
@@ -315,6 +316,7 @@ ClosedEpoch Inbox::close() {
     closed.time_ns = std::max(closed.time_ns, channel.time_ns);
     closed.digests.push_back(compared_digest(channel.digest, channel.watermark));
     closed.is_filling |= std::exchange(channel.is_filling, false) && !finals[in];
+    if (std::exchange(channel.lacks_input, false) && !finals[in]) closed.lacking_channels.push_back(in);
     channel.got = 0;
     channel.digest = 0;
     channel.final_now = false;

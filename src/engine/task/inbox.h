@@ -47,6 +47,8 @@ struct ClosedEpoch {
   // The lowest End::caught_up_micros of all channels, and of those of a join's right input. A channel whose input has
   // ended counts as kEndOfTime.
   int64_t caught_up_micros = 0, right_caught_up_micros = 0;
+  std::vector<size_t> lacking_channels = {};  // The indexes of those with End::lacks_input.
+  bool lacks_input() const { return !lacking_channels.empty(); }
 };
 
 class Inbox {
@@ -109,6 +111,7 @@ class Inbox {
     int64_t watermark = kNoWatermark;       // From the END of the open epoch.
     InputStatus status;                     // The same.
     bool is_filling = false;                // The same.
+    bool lacks_input = false;               // The same.
     int64_t caught_up_micros = 0;           // The same.
     Deadline announced = kUnknownDeadline;  // On this connection.
     std::deque<Message> early;              // of later epochs

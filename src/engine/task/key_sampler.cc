@@ -58,7 +58,7 @@ std::string join_key_text(std::string_view key) {
 void KeySampler::observe(const Chunk& chunk, uint64_t busy_ns) {
   if (chunk.kind == PayloadKind::kLines || chunk.payload == nullptr) return;
   const uint64_t earned_ns = busy_ns + (chunk.kind == PayloadKind::kKeyed ? kSampleBurstNs : 0);
-  if (chunk.kind == PayloadKind::kErrors) return;
+  if (chunk.kind >= PayloadKind::kErrors) return;
   if (earned_ns <= spent_ns_ || (chunk.kind == PayloadKind::kEntries && !receives_single_rows())) return;
   const uint64_t before = taken_;
   spent_ns_ = std::max(spent_ns_, earned_ns - std::min(earned_ns, kSampleBurstNs)) + sample(chunk) * kSampleCostNs;

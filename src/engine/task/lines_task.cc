@@ -55,7 +55,7 @@ StatusOr<io::Wake> LinesTask::work() {
     ClosedEpoch closed = inbox_.close();
     commit_timer_.begin(closed.epoch, closed.time_ns);
     commit_timer_.end(closed.epoch);  // It has no log to wait for.
-    if (!closed.is_filling) outbox_.note_filled(closed.epoch);
+    pass_fill(closed.epoch, closed.is_filling, closed.lacks_input());
     pass_caught_up(closed);
     std::vector<InputStatus> statuses;
     for (const OutputSpec& output : spec().outputs)

@@ -59,6 +59,9 @@ struct End {
   // Only in a job with a temporal join: the time of the last epoch that has read the input behind this channel to its
   // end (T9). Zero if none has. It is neither recorded nor compared, so a replay may say less.
   int64_t caught_up_micros = 0;
+  // Only in a job that isolates failures: the first copy of an input behind this channel may not be complete yet. That
+  // can outlast `is_filling` (I4).
+  bool lacks_input = false;
 };
 
 // Either way.

@@ -103,6 +103,16 @@ void Outbox::discard_above(Epoch epoch) {
   }
 }
 
+void Outbox::discard_splits(Epoch epoch, const std::set<uint64_t>& splits) {
+  Kept& kept = open(epoch);
+  RS_CHECK(!kept.closed, "an epoch that has ended does not change");
+  for (std::vector<Chunk>& chunks : kept.chunks)
+    std::erase_if(chunks, [&splits](const Chunk& chunk) { return splits.contains(chunk.origin.split); });
+  for (Out& out : outs_)
+    if (out.cursor == epoch) out.sent_chunks = 0;
+  discard_above(newest());
+}
+
 void Outbox::receive(size_t o, const Message& message) {
   RS_CHECK(o < outs_.size(), "a message for a channel of another task");
   Out& out = outs_[o];
@@ -342,7 +352,8 @@ void Outbox::send_end(size_t o, Kept& kept, bool replayed) {
                       End{out.cursor, kept.counts[o], replayed, kept.final, kept.digests[o], kept.time_ns, watermark,
                           output < kept.statuses.size() ? kept.statuses[output] : InputStatus(),
                           options_.reports_fill && out.cursor < filled_from_,
-                          output < kept.caught_up_micros.size() ? kept.caught_up_micros[output] : 0});
+                          output < kept.caught_up_micros.size() ? kept.caught_up_micros[output] : 0,
+                          output < kept.lacks_input.size() && kept.lacks_input[output]});
   out.cursor = out.cursor.next();
   out.sent_chunks = 0;
   bool passed = std::all_of(outs_.begin(), outs_.end(), [&](const Out& other) { return other.cursor >= out.cursor; });

@@ -6,6 +6,7 @@
 #pragma once
 #include <algorithm>
 #include <deque>
+#include <set>
 #include <vector>
 
 #include "engine/graph.h"
@@ -54,10 +55,14 @@ class Outbox {
   void note_filled(Epoch epoch) { filled_from_ = std::min(filled_from_, epoch); }
   // Sets End::caught_up_micros for an epoch that is about to be closed. There is one value for each OutputSpec.
   void note_caught_up(Epoch epoch, std::vector<int64_t> micros) { open(epoch).caught_up_micros = std::move(micros); }
+  // The same for End::lacks_input. Without a call, no output has it.
+  void note_lack(Epoch epoch, std::vector<bool> outputs) { open(epoch).lacks_input = std::move(outputs); }
   void release(Epoch epoch);        // its record is durable (E4); TRANSPARENT: with close
   void ended(Epoch final);          // E18: closed in an earlier life, and all receivers have it
   void discard_above(Epoch epoch);  // E8: drops all later epochs and reconnects every channel
-  void pump();                      // sends what may be sent
+  // Drops the chunks of these splits from an open epoch. The receivers discard that epoch, and get the rest again.
+  void discard_splits(Epoch epoch, const std::set<uint64_t>& splits);
+  void pump();  // sends what may be sent
 
   bool ready() const { return ready_; }
   Epoch base() const { return base_; }
@@ -84,6 +89,7 @@ class Outbox {
     int64_t time_ns = 0;
     std::vector<int64_t> watermarks, caught_up_micros;
     std::vector<InputStatus> statuses;
+    std::vector<bool> lacks_input;
   };
   struct Out {
     ChannelSpec spec;

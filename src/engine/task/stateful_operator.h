@@ -18,6 +18,7 @@
 
 #include "base/status.h"
 #include "engine/aggregate.h"
+#include "engine/symptoms.h"
 #include "engine/task/chunk.h"
 #include "engine/task/inbox.h"
 #include "engine/time/deadline.h"
@@ -64,6 +65,9 @@ class StatefulOperator {
   virtual Deadline deadline(const TimeProgress& /*progress*/) { return {}; }
   // Describes an error of a changing row because of which a view or a sink has no result at present (R9), if any.
   virtual std::string row_error() const { return ""; }
+  // The operator of the views and a gate have one of each for each place. Only the ids outlast an update.
+  virtual std::vector<ResultSymptoms> results() const { return {}; }
+  virtual std::vector<uint64_t> result_ids() const { return {0}; }
   virtual ProgramCounts counts() const { return {}; }
 };
 }  // namespace rs

@@ -160,6 +160,11 @@ void Task::pass_caught_up(const ClosedEpoch& closed) {
     outbox_.note_caught_up(closed.epoch, std::vector(spec().outputs.size(), closed.caught_up_micros));
 }
 
+void Task::pass_fill(Epoch epoch, bool is_filling, bool lacks_input) {
+  if (!is_filling) outbox_.note_filled(epoch);
+  if (lacks_input) outbox_.note_lack(epoch, std::vector(spec().outputs.size(), true));
+}
+
 void Task::count_in(const Chunk& chunk) {
   counters_.tuples_in.add(chunk.tuples);
   counters_.bytes_in.add(chunk.bytes());

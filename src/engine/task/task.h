@@ -66,6 +66,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   void start_sink(InboxState state, Epoch durable, bool has_record, uint64_t offset = 0);
   bool gains_channels(const InboxState& state) const;  // True for a quarantine that has run with fewer channels.
   void pass_caught_up(const ClosedEpoch& closed);      // Call it before the outbox closes that epoch (T9).
+  void pass_fill(Epoch epoch, bool is_filling, bool lacks_input);  // The same for these two members of END (V3, I4).
   // T7: the watermark of each output that has no clock, for inputs that have reached `progress`.
   std::vector<int64_t> watermarks_after(const TimeProgress& progress, bool final) const;
   void count_in(const Chunk& chunk);

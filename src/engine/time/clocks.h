@@ -30,6 +30,7 @@ class Clocks {
   PartitionClock* open(size_t input, uint64_t partition, int64_t latest = kEndOfTime);
   void finish(size_t input, uint64_t partition);  // It is read to its end, and no longer holds time back.
   void end_input(size_t input);                   // Its watermark becomes kEndOfTime. It need not have clocks.
+  void take_input(size_t input, const Clocks& from) { inputs_[input] = from.inputs_[input]; }  // With all its clocks.
 
   // Computes the watermarks at the end of an epoch, and raises idle partitions. `partitions` are all that the task
   // reads now. `now_ns` may come from any clock that never goes back, and `wall_ns` is the time of day.

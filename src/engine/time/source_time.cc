@@ -113,6 +113,22 @@ Status SourceTime::restore(const SourceRecords& records, Epoch last) {
   return Ok();
 }
 
+Status SourceTime::rewind(const SourceRecords& records, uint64_t inputs) {
+  if (!has_clocks()) return Ok();
+  SourceTime recorded = *this;
+  RS_RETURN_IF_ERROR(recorded.restore(records, ended_));
+  for (size_t set = 0; set < clocks_.size(); ++set)
+    for (size_t input = 0; input < graph_.inputs(); ++input)
+      if ((inputs >> input & 1) != 0) clocks_[set].take_input(input, recorded.clocks_[set]);
+  std::vector<uint64_t>& read_times = drafts_[ended_.next()].read_times;
+  for (size_t i = read_times.size(); i-- > 0;) {
+    if ((inputs >> read_inputs_.at(i) & 1) == 0) continue;
+    read_times.erase(read_times.begin() + static_cast<std::ptrdiff_t>(i));
+    read_inputs_.erase(read_inputs_.begin() + static_cast<std::ptrdiff_t>(i));
+  }
+  return Ok();
+}
+
 Epoch SourceTime::oldest_needed(const SourceRecords& records, Epoch last) const {
   if (!has_clocks()) return last.next();
   for (auto logged = std::make_reverse_iterator(records.upper_bound(last)); logged != records.rend(); ++logged)
@@ -138,7 +154,10 @@ SetClocks SourceTime::begin_split(Epoch epoch, const Split& split, int64_t appen
   if (!lists_partitions_) return clocks_of(split, 0);
   const int64_t read_ns = appended_ns == 0 && is_live(input_of(split)) ? clock_.wall_ns() : appended_ns;
   const auto read_time = static_cast<uint64_t>((std::max<int64_t>(read_ns, 0) + kSecond - 1) / kSecond);
-  drafts_[epoch].read_times.push_back(read_time);
+  std::vector<uint64_t>& read_times = drafts_[epoch].read_times;
+  read_inputs_.resize(read_times.size());
+  read_inputs_.push_back(input_of(split));
+  read_times.push_back(read_time);
   return clocks_of(split, read_time);
 }
 

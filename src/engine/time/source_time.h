@@ -42,6 +42,8 @@ class SourceTime {
   // Must be called first. Goes to the end of epoch `last`, which is recorded or 0, and forgets all later ones. Error:
   // kStateDamaged.
   Status restore(const SourceRecords& records, Epoch last);
+  // Takes a set of inputs back to the end of the last epoch, which is recorded (I3). The open epoch loses their splits.
+  Status rewind(const SourceRecords& records, uint64_t inputs);
   // The oldest record that restore() needs for `last`.
   Epoch oldest_needed(const SourceRecords& records, Epoch last) const;
 
@@ -102,6 +104,7 @@ class SourceTime {
   uint64_t recorded_done_inputs_ = 0;  // These two are those of the last record.
   std::vector<InputStatus> recorded_statuses_;
   Epoch ended_;                           // The clocks of all epochs up to here have been taken.
+  std::vector<size_t> read_inputs_;       // For each of the read_times of the newest draft: the input of its split.
   std::map<Epoch, SourceClocks> drafts_;  // Of the epochs that are not recorded yet.
 };
 }  // namespace rs

@@ -298,6 +298,7 @@ class UpdatePlanner {
                              (request_.emit_changes && (old.rules().emits_open_windows || !old.has_watermarks)),
             .gates = Gates::kAll,
             .has_circuit = setting_.runs_circuits && serves_views(old) ? std::optional(true) : std::nullopt,
+            .isolates_failures = setting_.runs_circuits,
             .cluster = OnCluster{.output = parsed_.sink.is_view() ? output_name(parsed_.sink) : record_.output,
                                  .classic = old_.classic,
                                  .nodes = static_cast<uint32_t>(setting_.nodes),

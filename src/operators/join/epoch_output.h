@@ -31,6 +31,10 @@ class EpochOutput {
 
   const std::vector<Chunk>& changes() const { return changes_; }
   void clear_changes() { changes_.clear(); }
+  void drop_lines() {  // Those that have not been emitted, and any error of the chain.
+    lines_.clear();
+    status_ = Ok();
+  }
 
  private:
   static constexpr size_t kStepBytes = size_t{2} << 20;

@@ -104,7 +104,7 @@ class WeightedJoinOperator final : public OrderedJoin {
   }
 
   JoinInputs& inputs() { return inputs_; }
-  Deadline deadline(const TimeProgress&) override { return {state_.values(Values::kCurrent).next_due()}; }
+  Deadline next_deadline(const TimeProgress&) override { return {state_.values(Values::kCurrent).next_due()}; }
 
  private:
   struct KeptChange {

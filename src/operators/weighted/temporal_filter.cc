@@ -48,7 +48,7 @@ class TemporalOperator final : public WeightedOperator {
   explicit TemporalOperator(const StatefulContext& context)
       : WeightedOperator(EpochInput::Order::kAny, context), kept_(state_.values(Values::kCurrent)) {}
 
-  Deadline deadline(const TimeProgress&) override { return {kept_.next_due()}; }
+  Deadline next_deadline(const TimeProgress&) override { return {kept_.next_due()}; }
 
  private:
   struct Row {

@@ -130,7 +130,7 @@ class TopOperator final : public WeightedOperator {
         cursor_(&state_.rows()),
         expiries_(state_.values(Values::kCurrent)) {}
 
-  Deadline deadline(const TimeProgress&) override { return {expiries_.next_due()}; }
+  Deadline next_deadline(const TimeProgress&) override { return {expiries_.next_due()}; }
 
  private:
   int64_t now_micros() const { return closed_.time_ns / 1000; }

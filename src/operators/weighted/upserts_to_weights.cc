@@ -241,7 +241,7 @@ class UpsertsOperator final : public WeightedOperator {
     held_.clear();
   }
 
-  Deadline deadline(const TimeProgress&) override { return {spec_.window_end ? kEndOfTime : current_.next_due()}; }
+  Deadline next_deadline(const TimeProgress&) override { return {spec_.window_end ? kEndOfTime : current_.next_due()}; }
   int64_t now_micros() const { return closed_.time_ns / 1000; }
 
   // The result of a window that can no longer change is forgotten, but stays in the output.

@@ -24,6 +24,7 @@ WeightedOperator::WeightedOperator(EpochInput::Order order, const StatefulContex
       state_(context.scratch, context.unstored_sides),
       scratch_(context.scratch),
       chain_(context.chain),
+      stops_alone_(context.stops_alone),
       out_(context.chain),
       most_logged_bytes_(std::min(kMostLoggedBytes, scratch_ != nullptr ? scratch_->buffer_bytes() : SIZE_MAX)),
       differences_(context.scratch),
@@ -42,12 +43,37 @@ void WeightedOperator::seal() {
 }
 
 StatusOr<bool> WeightedOperator::run(const ClosedEpoch& closed, io::Wake* wake) {
+  StatusOr<bool> is_done = run_epoch(closed, wake);
+  if (is_done.ok() || !stops_alone_ || !is_caused_by_rows(is_done.status())) return is_done;
+  stop(is_done.status());
+  return out_.end_step(true, closed.epoch, wake);
+}
+
+// I2: the state may hold a part of the epoch, so this operator and those after it never apply another.
+void WeightedOperator::stop(const Status& why) {
+  epoch_.reset();
+  paused_ = nullptr;
+  wants_another_part_ = false;
+  input_.clear();
+  out_.drop_lines();
+  RowErrors error;
+  error.add_stop(why);
+  chain_->pass_errors(state_.errors().apply(error));
+  put_errors_entry(state_.errors(), log_entry(0));
+}
+
+StatusOr<bool> WeightedOperator::run_epoch(const ClosedEpoch& closed, io::Wake* wake) {
   work_ = 0;
   if (epoch_) {
     std::exchange(paused_, nullptr).resume();
   } else {
     const bool is_last_part = !closed.partial || broken(Variant::kEmitsEachPart);
     RS_RETURN_IF_ERROR(take_errors(is_last_part));
+    if (has_stopped()) {
+      closing_.clear();
+      input_.clear();
+      return out_.end_step(true, closed.epoch, wake);
+    }
     RS_RETURN_IF_ERROR(input_.add(std::exchange(closing_, {}), is_last_part));
     if (!is_last_part) return true;
     closed_ = closed;

@@ -43,11 +43,13 @@ class WeightedOperator : public StatefulOperator {
   const std::vector<Chunk>& changes() const final { return out_.changes(); }
   AggregateState* state() final { return &state_; }
   bool finals_follow_from_state() const final { return false; }
+  Deadline deadline(const TimeProgress& progress) final { return has_stopped() ? Deadline() : next_deadline(progress); }
 
  protected:
   using Group = OrderedStore::Group;
   using Cursor = OrderedStore::Cursor;
 
+  virtual Deadline next_deadline(const TimeProgress& /*progress*/) { return {}; }  // See StatefulOperator::deadline().
   virtual Steps apply_epoch() { return update_groups(); }
   Steps update_groups();
   // Pops all changes of the group. Its bytes last until the coroutine ends.
@@ -90,12 +92,16 @@ class WeightedOperator : public StatefulOperator {
  private:
   static constexpr uint64_t kWorkBetweenChecks = 32, kWorkOfBatch = 1 << 10, kWorkOfStep = 1 << 17;
 
+  StatusOr<bool> run_epoch(const ClosedEpoch& closed, io::Wake* wake);
+  void stop(const Status& why);
+  bool has_stopped() const { return stops_alone_ && state_.errors().has_stop(); }
   bool ends_step();
   Status take_errors(bool is_last_part);
   std::string* log_entry(size_t bytes);
 
   std::vector<Chunk> open_, closing_;
   const Chain* const chain_;
+  const bool stops_alone_;  // See StatefulContext.
   RowErrors epoch_errors_;
   joins::EpochOutput out_;
   const size_t most_logged_bytes_;  // Of one part.

@@ -13,6 +13,7 @@
 #include "plan/bind/external_plan.h"
 #include "plan/bind/output_names.h"
 #include "plan/lowering/gates.h"
+#include "plan/lowering/isolation.h"
 #include "plan/lowering/shared_processes.h"
 #include "plan/lowering/shared_transactions.h"
 #include "plan/lowering/views_task.h"
@@ -73,6 +74,7 @@ class SegmentFinisher {
     cluster_ ? finish_on_cluster() : finish_in_process();
     fit_epochs_to_sink();
     route_row_errors(&graph_);
+    if ((options_.isolates_failures || job_.rules().isolates_failures) && job_.unbounded()) isolate_failures(&graph_);
     plan_.segments.push_back(std::move(graph_));
   }
 
@@ -159,7 +161,8 @@ class SegmentFinisher {
   void add_quarantine() {
     const bool only_late = options_.quarantine.empty();
     const std::string& base = only_late ? options_.late_rows : options_.quarantine;
-    if (base.empty() || (only_late && !traits_.has_clock && !options_.keeps_late_rows)) return;
+    const bool keeps_lines = !only_late || has_quarantining_table(graph_);
+    if (base.empty() || (!keeps_lines && !traits_.has_clock && !options_.keeps_late_rows)) return;
     const size_t part = plan_.segments.size() + 1;
     const SinkMode stateless = only_late ? SinkMode::kStream : SinkMode::kTemporary;
     const SinkMode local = options_.state ? SinkMode::kAppend : stateless;
@@ -168,7 +171,7 @@ class SegmentFinisher {
     if (traits_.has_clock) plan_.late_rows = path;
     graph_.quarantines_only_late_rows = only_late;
     RS_CHECK(options_.max_line_bytes <= kLargestLineLimitBytes, "what passes can be read");
-    if (!only_late) graph_.read_line_bytes = kLargestLineLimitBytes;
+    if (keeps_lines) graph_.read_line_bytes = kLargestLineLimitBytes;
   }
 
   void fit_epochs_to_sink() {

@@ -126,11 +126,6 @@ weighted::GatedSink gated_sink(const PlannedSink& planned, size_t place, size_t 
           .clear_line = std::string(kClearTableLine)};
 }
 
-uint32_t place_of(const GroupEdge& edge) {
-  if (const std::optional<uint32_t> place = facts_of(edge.output->combine).gated_sink) return *place;
-  return edge.prefix.empty() ? 0 : static_cast<uint32_t>(std::stoul(edge.prefix));
-}
-
 }  // namespace
 
 bool can_repeat_rows(const TaskSpec& task, const std::vector<OperatorSpecPtr>& operators) {
@@ -183,9 +178,7 @@ void route_row_errors(Graph* graph) {
     if (!is_end && !(passes_rows && std::ranges::all_of(task.outputs, passes_errors))) continue;
     for (const GroupEdge* edge : groups.edges_into(group)) {
       if (!groups.has_weights(*edge)) continue;
-      const auto output = static_cast<size_t>(edge->output - groups.task(edge->from).outputs.data());
-      for (const TaskId sender : groups.tasks(edge->from))
-        graph->tasks[sender.value].outputs[output].error_owner = place_of(*edge) + 1;
+      for (OutputSpec* const output : groups.outputs_of(*edge, graph)) output->error_owner = place_of(*edge) + 1;
     }
   }
 }

@@ -31,6 +31,7 @@
 #include "plan/lowering/carried_partitions.h"
 #include "plan/lowering/cluster_options.h"
 #include "plan/lowering/finish_segment.h"
+#include "plan/lowering/isolation.h"
 #include "plan/lowering/sort_choice.h"
 #include "plan/lowering/source_tasks.h"
 #include "plan/lowering/table_layouts.h"
@@ -86,6 +87,7 @@ class Planner {
     std::vector<PlannedSink> sinks;
     for (; sinks.size() < logical_.sinks; ++index_) sinks.push_back(lower_sink());
     finish_segment(segment(std::move(sinks)), &plan_);
+    for (const Graph& each : plan_.segments) RS_RETURN_IF_ERROR(check_quarantining_tables(each));
     for (size_t i = 0; i < plan_.segments.size() && carries_partitions(); ++i)
       std::ranges::move(carry_partitions(&plan_.segments[i], older_times_[i]), std::back_inserter(plan_.notes));
     if (job_.rules().has_binary_rows)
@@ -283,6 +285,7 @@ class Planner {
                                  .dates = source.dates},
                       .files = found.files};
     bound.source.keeps_appends_whole = source.scheme == "stream" && source.settings.contains("changes");
+    bound.source.quarantines = source.settings.contains("on_error");
     if (source.is_external() || source.is_generated() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
     if (source.scheme == "tail" && source.settings.contains("until")) bound.source.config = source.settings.at("until");

@@ -57,6 +57,8 @@ void copy_fields(Copier& copier, OutputSpec& output, stored::Output& message) {
   RS_COPY_VALUE(output.carries_partitions, carries_partitions);
   RS_COPY_OPTIONAL(output.later_clock, later_clock);
   RS_COPY_VALUE(output.error_owner, error_owner);
+  RS_COPY_VALUE(choice(output.appended_errors, AppendedErrors::kKept), appended_errors);
+  RS_COPY_VALUE(output.prefers_quarantine, prefers_quarantine);
 }
 
 template <class Copier>
@@ -112,6 +114,8 @@ void copy_fields(Copier& copier, TaskSpec& task, stored::Task& message) {
   RS_COPY_VALUE(circuit, circuit);
   task.circuit = circuit == 0 ? std::nullopt : std::optional(TaskId(circuit));
   RS_COPY_VALUE(task.unstored_sides, unstored_sides);
+  RS_COPY_VALUE(choice(task.error_handling, ErrorHandling::kLinesOnly), error_handling);
+  RS_COPY_VALUES(task.in_views, in_views);
 }
 
 template <class Copier>
@@ -145,6 +149,7 @@ void copy_fields(Copier& copier, JoinedInput& input, stored::Input& message) {
   RS_COPY_VALUE(input.source.multiline, multiline);
   RS_COPY_VALUE(input.source.resent, resent);
   RS_COPY_VALUE(input.source.keeps_appends_whole, keeps_appends_whole);
+  RS_COPY_VALUE(input.source.quarantines, quarantines);
   RS_COPY_MESSAGES(input.files, files);
   RS_COPY_VALUES(input.source.dates.files, file_dates);
   RS_COPY_VALUE(input.source.dates.first_start, first_start);
@@ -221,6 +226,8 @@ void copy_fields(Copier& copier, StoredPlan& plan, stored::Plan& message) {
   RS_COPY_VALUE(graph.revision, revision);
   RS_COPY_VALUES(graph.input_slots, input_slots);
   RS_COPY_MESSAGES(graph.dropped_inputs, dropped_inputs);
+  RS_COPY_VALUE(graph.isolates_failures, isolates_failures);
+  RS_COPY_VALUES(graph.result_inputs, result_inputs);
 }
 
 namespace {
@@ -336,6 +343,8 @@ void use_stored_tasks(Graph stored, Graph* graph) {
   graph->stage_groups = std::move(stored.stage_groups);
   graph->input_slots = std::move(stored.input_slots);
   graph->dropped_inputs = std::move(stored.dropped_inputs);
+  graph->isolates_failures = stored.isolates_failures;
+  graph->result_inputs = std::move(stored.result_inputs);
   graph->has_watermarks = stored.has_watermarks;
   graph->sink_keeps_logs = stored.sink_keeps_logs;
   graph->window_epochs = stored.window_epochs;

@@ -12,12 +12,13 @@
 #include "engine/task/transport.h"
 #include "io/sim/world.h"
 #include "sim/changes/changing_query.h"
+#include "sim/changes/modeled_ends.h"
 #include "sim/changes/view_readers.h"
 #include "sim/invariants.h"
 #include "sim/sim_sinks.h"
 
 namespace rs::sim {
-class ChangingEnds final : public Connectors, public SinkStore {
+class ChangingEnds final : public ModeledEnds {
  public:
   // Unless `is_sequential`, the pieces are dealt to all source tasks. `world` and `verdict` are borrowed.
   ChangingEnds(ChangingQuery query, ChangeLog log, bool is_sequential, io::SimWorld* world, Verdict* verdict);
@@ -28,12 +29,14 @@ class ChangingEnds final : public Connectors, public SinkStore {
   std::unique_ptr<Sink> open(TaskId task, Incarnation writer, const std::string& output, std::string* last_token,
                              std::function<void()> woken) override;
 
-  bool must_fail() const { return log_.sound_pieces != SIZE_MAX; }  // With kNegativeCount.
-  ViewReaders* views() { return views_ ? &*views_ : nullptr; }      // It is null unless the sinks are views.
-  void finished();                                                  // Checks the epochs that brought no output.
+  std::optional<ErrorId> expected_failure() const override {
+    return log_.sound_pieces != SIZE_MAX ? std::optional(ErrorId::kNegativeCount) : std::nullopt;
+  }
+  ViewReaders* views() override { return views_ ? &*views_ : nullptr; }
+  void finished() override;
   void change_query(Epoch last, const ChangingQuery& query) { updates_[last] = query; }  // For the later epochs.
   bool fails_in_the_end(const ChangingQuery& query) const;
-  uint64_t compared_epochs() const { return compared_epochs_; }
+  uint64_t compared_epochs() const override { return compared_epochs_; }
 
  private:
   class LogSource;

@@ -13,6 +13,7 @@
 #include "plan/sample/recognize.h"
 #include "plan/stored/stored_plan.h"
 #include "sim/changes/changing_ends.h"
+#include "sim/changes/failing_tables.h"
 
 namespace rs::sim {
 namespace {
@@ -175,6 +176,7 @@ ChangeLogOptions draw_changing_input(const Workload& workload, io::SimRandom* ra
 
 Job make_changing_job(const Workload& workload, io::SimWorld* world, Verdict* verdict) {
   for (const char* anchor : {"out/anchor", "state/anchor", "scratch/anchor"}) world->disk.put(anchor, "");
+  if (workload.knob("failing_tables").low > 0) return make_job_with_failing_tables(workload, world, verdict);
   world->disk.put(std::string(kLookupPath), std::string(kLookupText));
   io::SimRandom random(world->seed, "changing job");
   ChangeLogOptions input = draw_changing_input(workload, &random);
@@ -193,9 +195,10 @@ Job make_changing_job(const Workload& workload, io::SimWorld* world, Verdict* ve
   job.identity = std::move(first->identity);
   job.mortal = running_tasks(job.graph);
   if (random.coin()) job.state_bytes = workload.knob("state_bytes").draw(&random);
-  job.changes =
+  const auto all_ends =
       std::make_shared<ChangingEnds>(query, draw_change_log(input, &random), planner->is_sequential(), world, verdict);
-  job.plan_again = [planner, input, ends = job.changes.get(), updates](const ComparedJob& before) {
+  job.changes = all_ends;
+  job.plan_again = [planner, input, ends = all_ends.get(), updates](const ComparedJob& before) {
     return updates ? planner->update(before, input, ends) : planner->plan(&before);
   };
   return job;

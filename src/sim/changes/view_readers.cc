@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "base/variants.h"
 #include "format/change_lines.h"
 #include "sim/compare.h"
 #include "views/follow.h"
@@ -30,7 +31,9 @@ void ViewReaders::read_as_statement() {
   const std::vector<views::Definition> definitions = snapshot->definitions().value();
   std::map<size_t, ViewRows> all;
   for (size_t view = 0; view < definitions.size(); ++view) {
-    if (!snapshot->header().errors[view].empty()) continue;
+    if (!snapshot->header().errors[view].empty() ||
+        !(snapshot->header().has_filled(view) || broken(Variant::kViewsShownUnfilled)))
+      continue;
     ViewRows& rows = all[static_cast<size_t>(definitions[view].name.back() - '0')];
     const rows::RowLayout layout = views::layout_of(views::columns_of(definitions[view]).value());
     const Status scanned = snapshot->scan(view, {}, [&](std::string_view, const views::CountedRow& counted) {
@@ -47,7 +50,7 @@ void ViewReaders::read_as_statement() {
 bool ViewReaders::read_page() {
   const StatusOr<storage::ViewPage> page =
       views::read_view_page(&files_, {"job", name_, cursor_}, random_.between(1, 300));
-  if (error_id(page.status()) == ErrorId::kViewError) return true;
+  if (error_id(page.status()) == ErrorId::kViewError || error_id(page.status()) == ErrorId::kViewFilling) return true;
   if (!page.ok()) {
     verdict_.breach(Invariant::kViewsAdvance, page.status().ToString());
     return true;

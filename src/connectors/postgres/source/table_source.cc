@@ -33,6 +33,7 @@ class TableSource final : public Source {
       : name_(end.url.text()), status_(join_feed(context, end, access)) {}
 
   SourceTraits traits() const override { return {.sequential = true}; }
+  const void* connection() const override { return feed_.get(); }
   bool names_lines(const Split&) override { return true; }
   const std::string& name(uint32_t) override { return name_; }
   std::string place(const Split&, const Fault&) override { return name_; }

@@ -97,6 +97,15 @@ class GateOperator final : public WeightedOperator {
     return absl::StrFormat("the output is held back by RS%04d: %s", report.row->number, report.message);
   }
 
+  std::vector<ResultSymptoms> results() const override {
+    std::vector<ResultSymptoms> results;
+    for (const Sink& sink : sinks_) {
+      const Status error = state_.errors().of_owner(sink.spec.id).first();
+      results.push_back({.error = error.ok() ? "" : report_of(error).message});
+    }
+    return results;
+  }
+
  private:
   struct Sink {
     const GatedSink& spec;
@@ -131,7 +140,8 @@ class GateOperator final : public WeightedOperator {
     if ((input_.controls() & kAwaitInput) != 0) set_flag(kAwaitsInputFlag, true);
     const bool awaits_input = has_flag(kAwaitsInputFlag) ||
                               std::ranges::any_of(sinks_, [this](const Sink& sink) { return must_clear(sink); });
-    const bool holds = !error.ok() || (input_.controls() & kHold) != 0 || (awaits_input && closed_.is_filling);
+    const bool holds = !error.ok() || (input_.controls() & kHold) != 0 ||
+                       (awaits_input && (closed_.is_filling || closed_.lacks_input()));
     passes_ = !holds && !awaits_input && !has_flag(kHasLinesFlag);
     number_ = 0;
     co_await update_groups();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <numeric>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -36,7 +37,8 @@ void fields_of(KeptViews& kept, Fields& f) {
 enum EntryKind : char {
   kUpdateEntry = 'U',
   kErrorsEntry = 'E',  // The id of a view, an epoch, and all errors of the view after it.
-  kChangeEntry = 'C',  // A fill begins. The byte after it says whether the swap awaits the input.
+  kChangeEntry = 'C',  // A fill begins. The byte after it is a ViewSwap.
+  kShownEntry = 'F',   // An epoch, whether any view is unfilled, and the ids of the others (I4).
   kSwapEntry = 'S',    // The epoch of the swap, and replacements_of() the views at that time.
 };
 
@@ -68,6 +70,18 @@ uint64_t replacements_of(const std::vector<views::Definition>& views) {
   return sum;
 }
 
+std::string entry_of_shown(uint64_t epoch, bool has_unfilled, const std::set<uint64_t>& ids) {
+  std::string bytes;
+  for (const uint64_t id : ids) put_fixed(&bytes, id);
+  return entry_of_numbers(kShownEntry, epoch, has_unfilled ? 1 : 0, bytes);
+}
+
+std::string with_advice(const ErrorReport& error) {
+  for (const auto& [name, text] : error.details)
+    if (name == "next") return absl::StrCat(error.message, "; ", text.substr(0, text.find('\n')));
+  return error.message;
+}
+
 class ViewsState final : public aggregate::PassiveState {
  public:
   ViewsState(const KeptViews& kept, const Scratch* scratch) : views_(kept.views), errors_(kept.views.size()) {
@@ -86,8 +100,23 @@ class ViewsState final : public aggregate::PassiveState {
     return &*writer_;
   }
   const std::vector<RowErrors>& errors() const { return errors_; }  // For each view.
+  const views::Header* header() const { return writer_ ? &writer_->header() : nullptr; }
   bool is_changing() const { return fills_ > 0; }
   bool awaits_input() const { return awaits_input_; }
+
+  // Returns the entry that shows further views after this epoch, or nothing. `lacking` has the places of those whose
+  // inputs this incarnation has not filled. Unless an input is new or has never been filled, that does not matter,
+  // because the views have got their rows from the states of the job.
+  std::string entry_to_show(const std::set<uint32_t>& lacking, bool was_filled, uint64_t epoch) const {
+    const bool has_all_rows = (was_filled && !has_new_input_ && !has_unfilled_) || broken(Variant::kLackOfInputIgnored);
+    std::set<uint64_t> ids;
+    for (uint32_t view = 0; view < views_.size(); ++view)
+      if (has_all_rows || !lacking.contains(view) || shown_.contains(views_[view].id) ||
+          (!has_new_input_ && shown_.contains(views_[view].replaces)))
+        ids.insert(views_[view].id);
+    const bool has_unfilled = ids.size() < views_.size();
+    return ids == shown_ && has_unfilled == has_unfilled_ ? "" : entry_of_shown(epoch, has_unfilled, ids);
+  }
 
   // Returns true when the swap is complete. If a fill has overtaken another, the replaced rows are not those that the
   // readers have.
@@ -117,7 +146,11 @@ class ViewsState final : public aggregate::PassiveState {
     }));
     for (size_t view = 0; is_done && view < views_.size(); ++view)
       if (!errors_[view].empty()) sink(KeyGroup(0), view_errors_entry(views_[view], 0, errors_[view]));
-    for (int fill = 0; is_done && fill < fills_; ++fill) sink(KeyGroup(0), view_change_entry(awaits_input_));
+    if (is_done && (has_unfilled_ || !shown_.empty())) sink(KeyGroup(0), entry_of_shown(0, has_unfilled_, shown_));
+    const ViewSwap swap = awaits_input_    ? ViewSwap::kAfterInput
+                          : has_new_input_ ? ViewSwap::kBeforeInput
+                                           : ViewSwap::kAtOnce;
+    for (int fill = 0; is_done && fill < fills_; ++fill) sink(KeyGroup(0), view_change_entry(swap));
     return is_done;
   }
 
@@ -133,7 +166,7 @@ class ViewsState final : public aggregate::PassiveState {
  private:
   void end_change() {
     fills_ = 0;
-    awaits_input_ = false;
+    awaits_input_ = has_new_input_ = false;
   }
 
   Status fold_entry(char kind, std::string_view body, views::Writer* writer) {
@@ -143,15 +176,27 @@ class ViewsState final : public aggregate::PassiveState {
     }
     if (kind == kChangeEntry) {
       ++fills_;
-      awaits_input_ |= body == "\1";
+      awaits_input_ |= body.starts_with(static_cast<char>(ViewSwap::kAfterInput));
+      has_new_input_ |= !body.starts_with(static_cast<char>(ViewSwap::kAtOnce));
       writer->begin_replacing();
       return Ok();
     }
     ByteReader in(body);
     const auto first = in.fixed<uint64_t>(), second = in.fixed<uint64_t>();
+    if (in.ok() && kind == kShownEntry) return fold_shown(first, second != 0, &in, writer);
     if (!in.ok() || (kind != kSwapEntry && kind != kErrorsEntry)) return aggregate::malformed_payload();
     return kind == kSwapEntry ? fold_swap(first, second, writer)
                               : fold_errors(first, second, in.raw(in.remaining()), writer);
+  }
+
+  Status fold_shown(uint64_t epoch, bool has_unfilled, ByteReader* ids, views::Writer* writer) {
+    has_unfilled_ = has_unfilled;
+    for (shown_.clear(); !ids->done();) shown_.insert(ids->fixed<uint64_t>());
+    std::vector<uint32_t> unfilled;
+    for (uint32_t view = 0; has_unfilled && view < views_.size(); ++view)
+      if (!shown_.contains(views_[view].id)) unfilled.push_back(view);
+    writer->set_unfilled(std::move(unfilled), epoch);
+    return ids->ok() ? Ok() : aggregate::malformed_payload();
   }
 
   // The log of the previous layout may have the swap of other views, whose difference can no longer be computed.
@@ -179,13 +224,19 @@ class ViewsState final : public aggregate::PassiveState {
   Status failure_;
   std::vector<RowErrors> errors_;
   int fills_ = 0;  // Since the last swap.
-  bool awaits_input_ = false;
+  bool awaits_input_ = false, has_new_input_ = false;
+  std::set<uint64_t> shown_;  // The ids of the views that have been filled.
+  bool has_unfilled_ = false;
 };
 
 class ViewsOperator final : public StatefulOperator {
  public:
   ViewsOperator(const KeptViews& kept, const StatefulContext& context)
-      : views_(kept.views), job_id_(context.job_id), state_(kept, context.scratch), net_(context.scratch) {}
+      : views_(kept.views),
+        in_views_(context.in_views),
+        job_id_(context.job_id),
+        state_(kept, context.scratch),
+        net_(context.scratch) {}
 
   void chunk(size_t, Chunk chunk) override {
     (chunk.kind == PayloadKind::kErrors ? open_errors_ : open_).push_back(without_keys(std::move(chunk)));
@@ -220,8 +271,23 @@ class ViewsOperator final : public StatefulOperator {
   std::string row_error() const override {
     for (size_t view = 0; view < views_.size(); ++view)
       if (const Status error = state_.errors()[view].first(); !error.ok())
-        return "the view " + views_[view].name + " has no result: " + report_of(error).message;
+        return "the view " + views_[view].name + " has no result: " + with_advice(report_of(error));
     return "";
+  }
+
+  std::vector<ResultSymptoms> results() const override {
+    const views::Header* const header = in_views_.empty() ? nullptr : state_.header();
+    std::vector<ResultSymptoms> results;
+    for (size_t view = 0; header != nullptr && view < views_.size(); ++view)
+      results.push_back({header->error_of(view), header->has_filled(view)});
+    return results;
+  }
+
+  std::vector<uint64_t> result_ids() const override {
+    std::vector<uint64_t> ids;
+    ids.reserve(views_.size());
+    for (const views::Definition& view : views_) ids.push_back(view.id);
+    return ids;
   }
 
   bool wants_another_part() const override { return wants_another_part_; }
@@ -262,13 +328,19 @@ class ViewsOperator final : public StatefulOperator {
     }
     wants_another_part_ = !net_.empty();
     if (wants_another_part_) return true;
-    RS_RETURN_IF_ERROR(writer->end_epoch());
+    RS_ASSIGN_OR_RETURN(errors, take_errors());
+    RS_RETURN_IF_ERROR(writer->end_epoch(stopped_views(errors)));
     update.lines = {};
     update.is_filled = !closed.is_filling;
     is_swapping_ = state_.is_changing() && (update.is_filled || !state_.awaits_input());
-    if (is_new_job || is_swapping_ || !epoch_errors_.empty() || (update.is_filled && !header.is_filled))
+    const bool shows_views = (update.is_filled || header.is_filled) && is_swapping_ == state_.is_changing();
+    const std::string shown = shows_views && !in_views_.empty()
+                                  ? state_.entry_to_show(lacking_views(closed), header.is_filled, update.epoch)
+                                  : "";
+    if (is_new_job || is_swapping_ || !errors.empty() || !shown.empty() || (update.is_filled && !header.is_filled))
       RS_RETURN_IF_ERROR(apply(entry_of_update(update)));
-    RS_RETURN_IF_ERROR(apply_errors(closed));
+    RS_RETURN_IF_ERROR(apply_errors(errors, closed));
+    if (!shown.empty()) RS_RETURN_IF_ERROR(apply(shown));
     if (is_swapping_) log(entry_of_numbers(kSwapEntry, update.epoch, replacements_of(views_)));
     return !is_swapping_;
   }
@@ -299,12 +371,29 @@ class ViewsOperator final : public StatefulOperator {
     return net_.status();
   }
 
-  Status apply_errors(const ClosedEpoch& closed) {
+  std::set<uint32_t> lacking_views(const ClosedEpoch& closed) const {
+    std::set<uint32_t> views;
+    for (const size_t in : closed.lacking_channels) views.insert(in_views_.at(in));
+    return views;
+  }
+
+  std::vector<size_t> stopped_views(const RowErrors& of_epoch) const {
+    std::vector<size_t> views;
+    for (uint32_t view = 0; view < views_.size(); ++view)
+      if (state_.errors()[view].has_stop() || of_epoch.of_owner(view).has_stop()) views.push_back(view);
+    return views;
+  }
+
+  StatusOr<RowErrors> take_errors() {
     RowErrors all;
     for (const Chunk& chunk : std::exchange(epoch_errors_, {})) {
       RS_ASSIGN_OR_RETURN(errors, RowErrors::decode(*chunk.payload));
       all.add(errors);
     }
+    return all;
+  }
+
+  Status apply_errors(const RowErrors& all, const ClosedEpoch& closed) {
     for (uint32_t view = 0; view < views_.size() && (closed.final || !all.empty()); ++view) {
       RowErrors errors = state_.errors()[view];
       if (!errors.apply(all.of_owner(view).given_to(0)).empty())
@@ -324,6 +413,7 @@ class ViewsOperator final : public StatefulOperator {
   }
 
   const std::vector<views::Definition>& views_;
+  const std::vector<uint32_t> in_views_;  // It is empty unless the job isolates failures.
   const uint64_t job_id_;
   ViewsState state_;
   weighted::NetChanges net_;  // Those of an epoch that takes several steps.
@@ -352,7 +442,7 @@ class ViewsVerb final : public VerbOf<KeptViews> {
 
 VerbPtr views_verb(std::vector<views::Definition> views) { return make_verb<ViewsVerb>({std::move(views)}); }
 
-std::string view_change_entry(bool awaits_input) { return entry_of(kChangeEntry, awaits_input ? "\1" : "\2"); }
+std::string view_change_entry(ViewSwap swap) { return entry_of(kChangeEntry, std::string(1, static_cast<char>(swap))); }
 
 std::string view_fill_entry(const std::vector<views::Definition>& views, std::string_view lines) {
   views::Update update{.is_fill = true, .lines = lines};

@@ -14,7 +14,12 @@ std::vector<views::Definition> views_of(const Graph& graph);  // It is empty for
 
 // A fill (V5) writes these entries of the operator's log: the first once, and then the rows and errors of the new
 // views.
-std::string view_change_entry(bool awaits_input);
+enum class ViewSwap : char {
+  kAfterInput = 1,  // Readers keep the old views until the new inputs are filled.
+  kAtOnce = 2,
+  kBeforeInput = 3,  // They get the new views at once, and each of those is unfilled until its own inputs are filled.
+};
+std::string view_change_entry(ViewSwap swap);
 std::string view_fill_entry(const std::vector<views::Definition>& views, std::string_view lines);
 std::string view_errors_entry(const views::Definition& view, uint64_t epoch, const RowErrors& errors);
 }  // namespace rs

@@ -28,7 +28,7 @@ class SpanJoin final : public OrderedJoin, private rows::RowReceiver {
     rows::put_typed(rows::Value::of_boolean(true), &flag_);
   }
 
-  Deadline deadline(const TimeProgress&) override {
+  Deadline next_deadline(const TimeProgress&) override {
     if (!spec_.follows_epoch_time) return {};
     return {std::min(state_.values(Values::kCurrent).next_due(), state_.values(Values::kHeld).next_due())};
   }

@@ -26,7 +26,7 @@ class TemporalJoin final : public OrderedJoin {
         rows_(&state_.rows()) {}
 
   int64_t oldest_open_time() const override { return is_timed_ ? waiting_.next_due() : kEndOfTime; }
-  Deadline deadline(const TimeProgress& progress) override {
+  Deadline next_deadline(const TimeProgress& progress) override {
     if (waiting_.keys() == 0) return {};
     return {is_timed_ && has_started_ ? table_.next_release() : progress.epoch_micros};
   }
