@@ -1405,18 +1405,30 @@ components:
         ahead_rows: { type: integer, description: "for a job in event time, the rows dated more than an hour ahead, which do not advance the watermark" }
         missing_numbers: { type: integer, description: "for a finished job, the lines that aggregates skipped for lack of a number, if any" }
         why: { $ref: "#/components/schemas/Diagnosis" }
+        parts: { type: array, items: { $ref: "#/components/schemas/Part" }, description: "of a live job that serves views" }
+    Part:
+      type: object
+      description: "a view, a source or a sink (docs/internals/behavior/isolation-status.md)"
+      required: [kind, name, status]
+      properties:
+        kind: { type: string, enum: [view, source, sink] }
+        name: { type: string }
+        status: { type: string, enum: [unknown, reading, quiet, down, stopped, current, filling, behind, stale, failed] }
+        cause: { type: string }
+        lag_seconds: { type: number, description: "absent if it is not known" }
+        missing_source: { type: string, description: "one of its sources that is down or has stopped" }
     Diagnosis:
       type: object
       description: "what holds the job back (docs/operating/why.md); absent if the leader runs an older release"
       required: [cause, severity, text, bottleneck]
       properties:
-        cause: { type: string, enum: [keeping_up, no_input, rate_limit, starting, finished, stopped, slow_stage, hot_key, watermark, slow_storage, retries, full_disk, missing_node, meta_store, failed, server, row_error] }
+        cause: { type: string, enum: [keeping_up, no_input, rate_limit, starting, finished, stopped, slow_stage, hot_key, watermark, slow_storage, retries, full_disk, missing_node, meta_store, failed, server, row_error, stopped_table] }
         severity: { type: string, enum: [ok, warning, error] }
         text: { type: string, description: "one sentence" }
         next: { type: string, description: "what the user can do about it" }
         stage: { type: integer, description: "numbered as in Task; absent if the cause concerns the whole job" }
         bottleneck: { type: boolean, description: "whether the rest of the job waits for that stage" }
-        subject: { type: string, description: "the key, partition or node that the cause names" }
+        subject: { type: string, description: "the key, partition, node, source or view that the cause names" }
     Tasks:
       type: object
       required: [tasks]

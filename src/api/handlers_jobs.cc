@@ -9,6 +9,7 @@
 #include "api/job_metrics_json.h"
 #include "api/job_request.h"
 #include "api/json.h"
+#include "api/part_status_json.h"
 #include "base/check.h"
 #include "base/error.h"
 
@@ -67,6 +68,7 @@ Json json_of(const JobInfo& job) {
   if (!job.sql.empty()) json["sql"] = job.sql;
   if (job.facts) json["facts"] = json_of(*job.facts);
   if (job.why) json["why"] = diagnosis_json(*job.why);
+  if (!job.parts.empty()) json["parts"] = parts_json(job.parts);
   return json;
 }
 

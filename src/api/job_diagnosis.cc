@@ -28,7 +28,8 @@ constexpr CauseRow kCauseRows[] = {{JobCause::kKeepingUp, "keeping_up", "ok"},
                                    {JobCause::kMetaStore, "meta_store", "error"},
                                    {JobCause::kFailed, "failed", "error"},
                                    {JobCause::kServer, "server", "error"},
-                                   {JobCause::kRowError, "row_error", "error"}};
+                                   {JobCause::kRowError, "row_error", "error"},
+                                   {JobCause::kStoppedTable, "stopped_table", "error"}};
 }  // namespace
 
 Json diagnosis_json(const JobDiagnosis& why) {

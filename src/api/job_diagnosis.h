@@ -26,6 +26,7 @@ enum class JobCause : uint8_t {
   kFailed,
   kServer,
   kRowError,
+  kStoppedTable,
 };
 
 struct JobDiagnosis {
@@ -34,12 +35,12 @@ struct JobDiagnosis {
   std::string next = {};               // What the user can do about it. It may be empty.
   std::optional<uint32_t> stage = {};  // Numbered as in JobTask. Unset if the cause concerns the whole job.
   bool bottleneck = false;             // The rest of the job waits for that stage.
-  std::string subject = {};            // The key, partition or node that the cause names. It may be any bytes.
+  std::string subject = {};  // The key, partition, node, source or view that the cause names. It may be any bytes.
   bool operator==(const JobDiagnosis&) const = default;
 };
 
 template <class Fields>
 void fields_of(JobDiagnosis& why, Fields& f) {
-  f(choice(why.cause, JobCause::kRowError), why.text, why.next, why.stage, why.bottleneck, why.subject);
+  f(choice(why.cause, JobCause::kStoppedTable), why.text, why.next, why.stage, why.bottleneck, why.subject);
 }
 }  // namespace rs

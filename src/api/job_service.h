@@ -12,6 +12,7 @@
 
 #include "api/job_diagnosis.h"
 #include "api/job_metrics.h"
+#include "api/part_status.h"
 #include "base/definition_facts.h"
 #include "base/snapshot_schedule.h"
 #include "base/status.h"
@@ -117,6 +118,7 @@ struct JobInfo {
   std::string plan_file = {};      // The name in HyDFS of the plan that runs, if an update has replaced the first.
   std::optional<uint64_t> wal_bytes = {};  // What PostgreSQL keeps for its replication slots, also while it is stopped.
   std::optional<DefinitionFacts> facts = {};
+  std::vector<PartStatus> parts = {};  // Of a running job that isolates failures.
 };
 
 struct JobTask {  // a process, as people see it

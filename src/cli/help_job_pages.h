@@ -145,7 +145,7 @@ rainstorm tasks kill NODE PID      kill a task's process to simulate a crash;
                                    the task is replaced
 rainstorm top [JOB]                show live rates and bottlenecks; q quits
 rainstorm why JOB                  name the stage and the cause of a stall or of
-                                   slowness, and what to do about it
+                                   slowness; JOB may be a ./STATE
 rainstorm logs JOB [-f]            print the task and leader logs in time order
 
   -n, --lines N   logs, events: start with the last N lines (default: 1,000)

@@ -32,7 +32,7 @@ statements in the dialect of DuckDB and PostgreSQL, separated by semicolons:
   --state NAME        run exactly once. The state keeps the script and its plan;
                       a changed script needs --update or --fresh
   --listen PORT       serve the materialized views (rainstorm help views)
-  --job NAME          query the views of this job on the cluster
+  --job NAME          query the views of this job or ./STATE
 All other options of run apply too (see rainstorm help run), such as --memory,
 --on-error, --engine spark, --plan, --json and -q.
 

@@ -21,7 +21,7 @@ On a cluster, clients connect to the address in the setting `sql` of any node.
 The database is the job's name, and the password is a token; see --views in
 rainstorm help machines. --job sends a query through the API instead.
 
-  SELECT * FROM rainstorm_views         list the views, their rows and the epoch
+  SELECT * FROM rainstorm_views         list the views, their rows and status
   COPY (SUBSCRIBE name) TO STDOUT       get the rows, and then each change
   CREATE [OR REPLACE] ..., DROP ...     edit the script, and update the job
 

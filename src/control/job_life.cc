@@ -26,7 +26,7 @@ void keep_state(const JobRecord& running, bool older_nodes, JobRecord* ended) {
 
 void resume_job(JobRecord* record, const std::optional<AmendedPlan>& amended, const std::vector<Uuid>& usable,
                 ProcessCounts running) {
-  RS_CHECK(is_resumable(*record) || is_retrying(*record), "only a job that has its state and is not healthy resumes");
+  RS_CHECK(is_resumable(*record) || !has_ended(record->state), "only a job that has its state resumes");
   if (const std::optional<KeptState> kept = std::exchange(record->kept, std::nullopt)) {
     record->state = kept->draining && !broken(Variant::kResumeForgetsDrain) ? JobState::kDraining : JobState::kRunning;
     record->totals = {record->former_tuples_in, kept->former_tuples_out, record->former_bytes_in,

@@ -33,7 +33,7 @@ struct AmendedPlan {  // Replaces the plan of the current layout, whose logs sta
 };
 // Restarts every process with a new incarnation and no failures. A job that ended while draining drains again. An
 // amended plan cancels a pending layout change, which was planned without the amendment. `running` counts the processes
-// of all other jobs. REQUIRES: is_resumable() or is_retrying(), and `usable` is not empty.
+// of all other jobs. REQUIRES: it has not ended or is_resumable(), and `usable` is not empty.
 void resume_job(JobRecord* record, const std::optional<AmendedPlan>& amended, const std::vector<Uuid>& usable,
                 ProcessCounts running);
 

@@ -9,7 +9,7 @@ namespace rs {
 namespace {
 // Each format has more fields than the one before.
 constexpr char kReportFormat = 1, kLongFormat = 2, kLagFormat = 3, kFailureFormat = 4, kTimeReportFormat = 5;
-constexpr char kMetricsReportFormat = 6, kRowErrorFormat = 7;
+constexpr char kMetricsReportFormat = 6, kRowErrorFormat = 7, kPartsReportFormat = 8;
 
 // The first three formats have no field for the kind. They encode kEveryLine as these words in the failure's text.
 FailureKind implied_kind(const ProcessReport& report) {
@@ -19,6 +19,7 @@ FailureKind implied_kind(const ProcessReport& report) {
 
 // A report is written in the oldest format that holds it, so that leaders of earlier versions can read it.
 char report_format(const ProcessReport& report) {
+  if (report.isolates_failures) return kPartsReportFormat;
   if (std::ranges::any_of(report.tasks, [](const TaskFacts& task) { return !task.symptoms.row_error.empty(); }))
     return kRowErrorFormat;
   if (report.metrics) return kMetricsReportFormat;
@@ -49,6 +50,11 @@ void report_fields(char format, ProcessReport& report, Fields& f) {
   for (TaskFacts& task : report.tasks) f(task.symptoms);
   if (format < kRowErrorFormat) return;
   for (TaskFacts& task : report.tasks) f(task.symptoms.row_error);
+  if (format < kPartsReportFormat) return;
+  report.isolates_failures = true;
+  f(report.parts);
+  for (TaskFacts& task : report.tasks)
+    f(task.symptoms.inputs, task.symptoms.results, task.symptoms.busy_percent, task.outage);
 }
 }  // namespace
 
@@ -56,6 +62,18 @@ template <class Fields>
 void fields_of(TaskFacts& facts, Fields& f) {
   f(facts.task, facts.tuples_in, facts.tuples_out, facts.bytes_in, facts.duplicates_rejected, facts.state_keys,
     facts.state_bytes, facts.busy_ns, facts.blocked_ns);
+}
+template <class Fields>
+void fields_of(JobParts::Source& source, Fields& f) {
+  f(source.name, source.slot);
+}
+template <class Fields>
+void fields_of(JobParts::Result& result, Fields& f) {
+  f(result.name, result.inputs, result.tasks, result.writers, result.reporter, result.place);
+}
+template <class Fields>
+void fields_of(JobParts& parts, Fields& f) {
+  f(parts.pacer, parts.sources, parts.results);
 }
 template <class Fields>
 void fields_of(WorkCounts& work, Fields& f) {
@@ -96,6 +114,8 @@ void drop_recent_fields(ProcessReport* report) {
 
 void drop_metrics(ProcessReport* report) {
   report->metrics.reset();
+  report->isolates_failures = false;
+  report->parts.reset();
   for (TaskFacts& task : report->tasks) task.symptoms = {};
 }
 

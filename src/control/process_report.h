@@ -23,7 +23,31 @@ struct TaskFacts {  // since its incarnation started
   uint64_t state_keys = 0, state_bytes = 0;
   int64_t busy_ns = 0, blocked_ns = 0;
   TaskSymptoms symptoms = {};  // Sent only together with ProcessReport::metrics.
+  std::string outage = {};     // Why it waits for a server. Sent only by a job that isolates failures.
   bool operator==(const TaskFacts&) const = default;
+};
+
+// The sources, views and sinks that people see of a job, and where the reports tell about each.
+struct JobParts {
+  struct Source {
+    std::string name = {};
+    uint32_t slot = 0;  // Its place in the pacer's TaskSymptoms::inputs.
+    bool operator==(const Source&) const = default;
+  };
+  struct Result {  // A view or a sink.
+    std::string name = {};
+    uint64_t inputs = 0;                  // A bit for the slot of each source that it reads.
+    std::vector<TaskId> tasks = {};       // Those that compute its rows, perhaps for other results too.
+    std::vector<TaskId> writers = {};     // The tasks of a sink.
+    std::optional<TaskId> reporter = {};  // The task that has it in TaskSymptoms::results, at `place`.
+    uint32_t place = 0;
+    bool is_view() const { return writers.empty(); }
+    bool operator==(const Result&) const = default;
+  };
+  TaskId pacer;
+  std::vector<Source> sources = {};
+  std::vector<Result> results = {};
+  bool operator==(const JobParts&) const = default;
 };
 
 struct WorkCounts {  // What one incarnation of a process has done, including replays.
@@ -100,6 +124,8 @@ struct ProcessReport {
   FailureKind failure_kind = FailureKind::kTransient;  // Of an own failure.
   TimeReport time = {};                                // Of the clocks of its tasks.
   std::optional<ProcessMetrics> metrics = {};          // Unset if its node or the leader runs an earlier release.
+  bool isolates_failures = false;                      // See Graph.
+  std::optional<JobParts> parts = {};  // In such a job, the processes of the pacer and of the views have it.
   bool operator==(const ProcessReport&) const = default;
 };
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "control/job_parts.h"
 #include "control/layout.h"
 #include "operators/ends/gate/gate.h"
 #include "plan/lowering/shared_processes.h"
@@ -130,6 +131,12 @@ ProcessReport describe_process(const SubmittedJob& job, ProcessId process) {
     metrics.outputs.push_back({.stage = stages[receiver.value], .routing = output.routing, .refused = output.refused});
   }
   report.metrics = std::move(metrics);
+  report.isolates_failures = job.graph.isolates_failures;
+  const auto describes_parts = [&job](TaskId id) {
+    return id == job.graph.sources.front() || id == views_task(job.graph);
+  };
+  if (report.isolates_failures && std::ranges::any_of(job.processes[process.value], describes_parts))
+    report.parts = parts_of_graph(job.graph);
   return report;
 }
 
@@ -161,5 +168,7 @@ void add_member_counters(TaskId task, const TaskCounters& counters, int64_t now_
                            .busy_ns = static_cast<int64_t>(counters.busy_ns.get()),
                            .blocked_ns = static_cast<int64_t>(counters.blocked_ns.get()),
                            .symptoms = counters.symptoms.get(now_ns)});
+  if (report->isolates_failures)
+    report->tasks.back().symptoms.busy_percent = counters.symptoms.sample_busy_percent(counters.busy_ns.get(), now_ns);
 }
 }  // namespace rs

@@ -401,16 +401,21 @@ Status EmbeddedJob::show_result() {
 
 // The old plan that drains before an update or a rescale is not shown.
 void EmbeddedJob::show_tasks() const {
-  if (output_ == nullptr) return;
-  RunView view{
-      .job = world_.job, .input_bytes = known_input_bytes(plan_.segments[0]), .output = output_, .is_last = stopping_};
+  if (world_.drains || (output_ == nullptr && !watch_.observe)) return;
+  RunView view{.job = world_.job,
+               .input_bytes = known_input_bytes(plan_.segments[0]),
+               .output = output_,
+               .is_last = stopping_,
+               .start_number = world_.start_number};
   for (size_t i = 0; i < segments_.size(); ++i) {
     RunView::Segment segment{.graph = &segments_[i]->graph(), .finished = &segments_[i]->finished};
     for (const Segment::Counted& task : segments_[i]->counted()) segment.counters.push_back(&task.counters);
     if (i < plan_.programs.size()) segment.program = plan_.programs[i].stage;
     view.segments.push_back(std::move(segment));
   }
-  watch_.inspect(view);
+  for (const auto& [task, outage] : outages_) view.segments[task.first].outages[task.second] = outage;
+  if (output_ != nullptr) watch_.inspect(view);
+  if (watch_.observe) watch_.observe(view);
 }
 
 void EmbeddedJob::fail(const Status& why) {

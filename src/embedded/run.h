@@ -95,6 +95,7 @@ struct RunWatch {
   std::function<bool(const JobSpec& job)> open_other_result = nullptr;
   // Called about every 50 ms once the programs have been started, and when the job ends (embedded/run_view.h).
   std::function<void(const RunView& view)> inspect = nullptr;
+  std::function<void(const RunView& view)> observe = nullptr;  // Like `inspect`, but it needs no RunView::output.
   // Called before the job starts its tasks, once it has its state. It serves the views, or removes discarded ones.
   std::function<Status()> serve = nullptr;
   std::function<void(const UpdateReport& update)> planned = nullptr;  // Called before an update begins.

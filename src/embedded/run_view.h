@@ -2,6 +2,7 @@
 // that passes them.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -19,11 +20,13 @@ struct RunView {
     std::vector<const TaskCounters*> counters = {};  // By TaskId.
     const std::set<TaskId>* finished = nullptr;
     std::string program = {};  // The stage that reads what its sink writes. Empty in the last segment.
+    std::map<TaskId, std::string> outages = {};  // Why each of these tasks waits for a server.
   };
   std::vector<Segment> segments = {};
   const JobSpec* job = nullptr;                     // With what has been recognized of its tables.
   uint64_t input_bytes = 0;                         // Zero if it is not known.
   std::shared_ptr<const OutputBuffer> output = {};  // The observer may keep it after the job has ended.
   bool is_last = false;                             // The job is ending.
+  uint64_t start_number = 0;  // It changes when the job has started again, perhaps with another plan.
 };
 }  // namespace rs

@@ -44,6 +44,7 @@ struct CatalogRows {
   const views::Header& header;
   const Settings& settings;
   int64_t wall_ns;
+  const std::function<JobStatus()>& read_status;
   std::function<void(std::initializer_list<Cell>)> add;
 
   std::span<const Relation> tables() const {
@@ -69,16 +70,50 @@ std::vector<uint32_t> column_numbers(std::vector<uint32_t> places) {
   return places;
 }
 
+rows::Value text_or_null(const std::string& text) { return text.empty() ? rows::Value() : rows::Value::of_text(text); }
+
+rows::Value lag_of(const PartStatus& part) {
+  return part.lag_ms ? rows::Value::of_duration(static_cast<int64_t>(*part.lag_ms) * 1000) : rows::Value();
+}
+
+// The header is that of the statement's epoch, whereas the status may be a few seconds older.
+PartStatus status_of_view(const Relation& view, const views::Header& header, const JobStatus& status) {
+  const PartStatus* const listed = find_view_status(status.parts, view.name);
+  PartStatus part = listed != nullptr ? *listed : status.unlisted_view;
+  part.name = view.name;
+  if (!header.error_of(view.view).empty()) {
+    part.status = PartState::kFailed;
+    part.cause = header.error_of(view.view);
+  } else if (!header.has_filled(view.view)) {
+    part.status = PartState::kFilling;
+  }
+  return part;
+}
+
 void list_views(const CatalogRows& rows) {
   const int64_t micros = rows.header.time_ns / 1000;
   const std::string version = std::to_string(rows.header.catalog);
-  for (const Relation& view : rows.tables().first(rows.catalog.views.size()))
+  const JobStatus status = rows.read_status();
+  for (const Relation& view : rows.tables().first(rows.catalog.views.size())) {
+    const PartStatus part = status_of_view(view, rows.header, status);
+    rows.add({view.name, rows.header.rows[view.view], rows.header.has_filled(view.view), rows.header.epoch,
+              micros == 0 ? rows::Value() : rows::Value::of_time(micros),
+              micros == 0 ? rows::Value() : rows::Value::of_duration(rows.wall_ns / 1000 - micros),
+              text_or_null(rows.header.error_of(view.view)), version, part_state_name(part.status),
+              text_or_null(part.cause), lag_of(part)});
+  }
+}
+
+void list_parts(const CatalogRows& rows) {
+  const auto add = [&rows](const PartStatus& part) {
     rows.add(
-        {view.name, rows.header.rows[view.view], rows.header.is_filled, rows.header.epoch,
-         micros == 0 ? rows::Value() : rows::Value::of_time(micros),
-         micros == 0 ? rows::Value() : rows::Value::of_duration(rows.wall_ns / 1000 - micros),
-         rows.header.errors[view.view].empty() ? rows::Value() : rows::Value::of_text(rows.header.errors[view.view]),
-         version});
+        {part_kind_name(part.kind), part.name, part_state_name(part.status), text_or_null(part.cause), lag_of(part)});
+  };
+  const JobStatus status = rows.read_status();
+  for (const Relation& view : rows.tables().first(rows.catalog.views.size()))
+    add(status_of_view(view, rows.header, status));
+  for (const PartStatus& part : status.parts)
+    if (part.kind != PartKind::kView) add(part);
 }
 
 void list_namespaces(const CatalogRows& rows) {
@@ -269,8 +304,10 @@ constexpr char kKeyColumns[] =
     R"(ordinal_position:int constraint_schema:text="public" table_schema:text="public" position_in_unique_constraint:int)";
 constexpr CatalogTable kCatalogTables[] = {
     {"rainstorm_views",
-     "name:text rows:bigint is_filled:boolean epoch:bigint epoch_time:timestamptz age:duration error:text version:text",
+     "name:text rows:bigint is_filled:boolean epoch:bigint epoch_time:timestamptz age:duration error:text version:text "
+     "status:text cause:text lag:duration",
      list_views},
+    {"rainstorm_status", "kind:text name:text status:text cause:text lag:duration", list_parts},
     {"pg_namespace", "nspname:text oid:bigint nspowner:bigint=10 nspacl:text", list_namespaces},
     {"pg_class", kClassColumns, list_classes<false>},
     {"rainstorm_classes", kClassColumns, list_classes<true>},
@@ -460,8 +497,8 @@ StatusOr<Catalog> Catalog::of(std::string database, views::Snapshot* snapshot) {
   return catalog;
 }
 
-std::string Catalog::rows_of(size_t table, const views::Header& header, const Settings& settings,
-                             int64_t wall_ns) const {
+std::string Catalog::rows_of(size_t table, const views::Header& header, const Settings& settings, int64_t wall_ns,
+                             const std::function<JobStatus()>& read_status) const {
   RS_CHECK(table >= views.size() && table - views.size() < std::size(kCatalogTables),
            "the table belongs to the catalog");
   const CatalogTable& declared = kCatalogTables[table - views.size()];
@@ -477,7 +514,7 @@ std::string Catalog::rows_of(size_t table, const views::Header& header, const Se
     }
     lines += "}\n";
   };
-  if (declared.list != nullptr) declared.list({*this, header, settings, wall_ns, add});
+  if (declared.list != nullptr) declared.list({*this, header, settings, wall_ns, read_status, add});
   return lines;
 }
 }  // namespace rs::serve

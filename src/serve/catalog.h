@@ -2,10 +2,12 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "api/status_file.h"
 #include "serve/settings.h"
 #include "sql/database.h"
 #include "sql/script_edit.h"
@@ -32,7 +34,8 @@ struct Catalog {
   static uint64_t version_of(views::Snapshot* snapshot);  // It changes when an update changes the script or the views.
 
   // Returns the rows of a table that is no view, as lines of JSON.
-  std::string rows_of(size_t table, const views::Header& header, const Settings& settings, int64_t wall_ns) const;
+  std::string rows_of(size_t table, const views::Header& header, const Settings& settings, int64_t wall_ns,
+                      const std::function<JobStatus()>& read_status) const;
   // Returns statements that define the functions of the catalog which this query names (catalog_functions.cc).
   std::string functions_for(std::string_view query, const Settings& settings) const;
 

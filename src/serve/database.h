@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "api/status_file.h"
 #include "base/time.h"
 #include "io/clock.h"
 #include "serve/catalog.h"
@@ -60,6 +61,7 @@ class Database {
 
   Status refresh();  // Takes the definitions that an update has left. References into the catalog end with it.
   const Catalog& catalog() const { return catalog_; }
+  JobStatus read_status() const { return read_status_file(deps_.views, deps_.clock->wall_ns(), deps_.directory); }
   const DatabaseDeps& deps() const { return deps_; }
   Spool new_spool(uint64_t most_bytes = UINT64_MAX) const {
     return {deps_.directory, deps_.temp_directory, most_bytes};

@@ -7,6 +7,7 @@
 #include "api/target.h"
 #include "base/error.h"
 #include "embedded/state.h"
+#include "embedded/state_folder.h"
 #include "io/key_ring.h"
 #include "io/real/guardian.h"
 #include "io/real/lmdb.h"
@@ -34,6 +35,25 @@ StatusOr<std::string> kept_password(const std::string& directory, const char* fi
   return make_error(ErrorId::kViewFile,
                     absl::StrCat("could not keep the password of the views: ", password.status().message()),
                     {{"next", "check the free space, or remove " + path + " to get a new password"}});
+}
+
+std::string database_of_state(const std::string& name) {
+  const std::string state = name.substr(0, name.find_last_not_of('/') + 1);
+  return state.substr(state.rfind('/') + 1);
+}
+
+Status check_is_serving(const std::string& state) {
+  const std::unique_ptr<io::Directory> files = io::real_directory();
+  RS_ASSIGN_OR_RETURN(holder, holder_of(state, files.get()));
+  if (holder != 0 && files->stat(state + kViewsDirectory).ok()) return Ok();
+  if (holder != 0)
+    return make_error(ErrorId::kNoView, "the job of the state " + state + " serves no views",
+                      {{"next", "run it with --listen PORT, or watch it with --ui"}});
+  if (!holds_job(state, files.get()))
+    return make_error(ErrorId::kNoJob, "there is no state " + state,
+                      {{"next", "list the states with rainstorm state ls"}});
+  return make_error(ErrorId::kViewsAway, "the job of the state " + state + " is not running",
+                    {{"next", "start it again with the same --state, and with --listen PORT"}});
 }
 
 class LocalQuery final : public Inspection {
@@ -64,11 +84,42 @@ std::unique_ptr<io::SortedFileReader> read_views_of_state(const std::string& sta
 
 void remove_views_of_state(const std::string& state) { io::remove_lmdb_directory(state + kViewsDirectory); }
 
+StatusOr<JobStatus> status_of_state(const std::string& state) {
+  RS_RETURN_IF_ERROR(check_is_serving(state));
+  return read_status_file(state + kViewsDirectory + kRowsDirectory, io::real_clock()->wall_ns(),
+                          io::real_directory().get());
+}
+
+// A statement that changes the script would wait for ever for a job that has ended, so the job is watched too.
+Status query_state(const std::string& state, const InspectionOrder& order, const std::string& temp_directory,
+                   const std::function<bool(std::string_view bytes)>& take) {
+  constexpr int64_t kSendMs = 5'000, kWatchMs = 200;
+  RS_RETURN_IF_ERROR(check_is_serving(state));
+  RS_ASSIGN_OR_RETURN(program, io::own_program());
+  RS_ASSIGN_OR_RETURN(children, io::start_guardian(""));
+  const pgwire::Route route{state + kViewsDirectory + kRowsDirectory};
+  const pgwire::Gateway gateway({.program = program,
+                                 .children = children.get(),
+                                 .temp_directory = temp_directory,
+                                 .admits = [](const std::string&, const std::string&) { return pgwire::Rights::kNone; },
+                                 .route = [&route](const std::string&) { return route; }});
+  RS_ASSIGN_OR_RETURN(ends, io::Socket::pair());
+  RS_ASSIGN_OR_RETURN(backend, gateway.start_backend(start_of_query(order, database_of_state(state)), route,
+                                                     io::Socket(std::move(ends.second))));
+  RS_RETURN_IF_ERROR(ends.first.send(query_message(order.text), kSendMs));
+  pgwire::BackendWatch watch(backend.get());
+  for (std::string bytes;; bytes.clear()) {
+    const Status received = ends.first.receive(&bytes, kWatchMs);
+    if (!take(bytes) || (!received.ok() && !absl::IsDeadlineExceeded(received))) return Ok();
+    RS_RETURN_IF_ERROR(watch.check(0, true));
+    if (bytes.empty()) RS_RETURN_IF_ERROR(check_is_serving(state));
+  }
+}
+
 // Without a state, the guardian removes the views when this process ends.
 Status LocalServer::open() {
   const std::string temp_directory = run_.temp_folder.empty() ? "/tmp" : run_.temp_folder;
-  const std::string state = run_.state_name.substr(0, run_.state_name.find_last_not_of('/') + 1);
-  database_ = run_.state ? state.substr(state.rfind('/') + 1) : run_.name.empty() ? kUserName : run_.name;
+  database_ = run_.state ? database_of_state(run_.state_name) : run_.name.empty() ? kUserName : run_.name;
   directory_ = run_.state ? *run_.state + kViewsDirectory
                           : absl::StrCat(temp_directory, "/rainstorm-views-", absl::Hex(io::real_random()->next()));
   if (!directory_.starts_with('/')) directory_ = run_.working_directory + "/" + directory_;
@@ -100,10 +151,11 @@ Status LocalServer::open() {
   return Ok();
 }
 
-// The file of an earlier start is removed, because the job may have been started over since.
+// The files of an earlier start are removed, because the job may have been started over since.
 StatusOr<std::vector<std::string>> LocalServer::start() {
   if (!password_.empty()) return std::vector<std::string>();
   io::remove_lmdb_directory(run_.view_directory);
+  io::real_directory()->remove(run_.view_directory + kStatusFileSuffix).IgnoreError();
   RS_ASSIGN_OR_RETURN(password, kept_password(directory_, kPasswordFile));
   RS_ASSIGN_OR_RETURN(read_password, kept_password(directory_, kReadPasswordFile));
   password_ = std::move(password);

@@ -1,11 +1,13 @@
 // Serves the views of a job that runs in this process, for `--listen`. It belongs to one thread.
 #pragma once
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "api/inspection_service.h"
+#include "api/status_file.h"
 #include "embedded/run.h"
 #include "io/sorted_file.h"
 #include "pgwire/gateway.h"
@@ -15,6 +17,12 @@ namespace rs::serve {
 std::unique_ptr<io::SortedFileReader> read_views_of_state(const std::string& state, io::Directory* directory);
 // For a job that takes over a state, and serves nothing. REQUIRES: it has the state's lock.
 void remove_views_of_state(const std::string& state);
+
+// These two ask the job that another process runs with --listen on this state. Errors: kViewsAway if there is none.
+StatusOr<JobStatus> status_of_state(const std::string& state);
+// It passes on the output of an Inspection until `take` returns false. REQUIRES: the process has no other thread.
+Status query_state(const std::string& state, const InspectionOrder& order, const std::string& temp_directory,
+                   const std::function<bool(std::string_view bytes)>& take);
 
 class LocalServer {
  public:

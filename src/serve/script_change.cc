@@ -1,5 +1,6 @@
 #include "serve/script_change.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "api/json.h"
+#include "api/status_file.h"
 #include "base/error.h"
 #include "base/fields.h"
 #include "io/real/real.h"
@@ -24,13 +26,6 @@ namespace {
 constexpr const char *kRequestSuffix = ".change", *kAnswerSuffix = ".answer", *kLockSuffix = ".lock";
 constexpr size_t kMostChangeFileBytes = 16u << 20;
 constexpr int64_t kChangePollNs = 5 * kMillisecond;
-
-Status replace_file(const std::string& path, std::string_view bytes, io::Directory* directory) {
-  directory->remove(path + ".new").IgnoreError();
-  RS_ASSIGN_OR_RETURN(file, directory->open(path + ".new", io::OpenMode::kCreateNew));
-  RS_RETURN_IF_ERROR(file->append(bytes));
-  return directory->rename(path + ".new", path);
-}
 
 std::string text_of_member(const Json& object, const char* name) {
   return object.is_object() && object.value(name, Json()).is_string() ? object[name].get<std::string>() : "";
@@ -115,14 +110,37 @@ StatusOr<std::unique_ptr<io::File>> wait_for_turn(const Database& database) {
   }
 }
 
-// A view that reads a new input appears only when that has been read.
-Status wait_for_other_views(Database* database, uint64_t catalog) {
-  for (;; io::nap_ns(kChangePollNs)) {
+// Returns a warning for each view that cannot be filled, or nothing if it is worth waiting for one of them. A status
+// from before `since_wall_ns` may describe the previous script.
+StatusOr<std::optional<std::vector<std::string>>> unfilled_views(const Database& database, views::Snapshot* snapshot,
+                                                                 int64_t since_wall_ns) {
+  std::vector<std::string> warnings;
+  if (snapshot->header().is_filled && snapshot->header().unfilled.empty()) return warnings;
+  RS_ASSIGN_OR_RETURN(definitions, snapshot->definitions());
+  const JobStatus status = database.read_status();
+  for (size_t view = 0; view < definitions.size(); ++view) {
+    if (snapshot->header().has_filled(view) || definitions[view].name == views::kIdleView) continue;
+    const std::optional<std::string> warning = unfillable_warning(status.parts, definitions[view].name);
+    if (!warning || status.wall_ns < since_wall_ns) return std::nullopt;
+    warnings.push_back(*warning);
+  }
+  return warnings;
+}
+
+// A view that reads a new input is filled only when that has been read.
+Status wait_for_other_views(Database* database, uint64_t catalog, UpdateReport* report) {
+  for (std::optional<int64_t> shown_wall_ns;; io::nap_ns(kChangePollNs)) {
     if (!database->check_time().ok())
       return pgwire::sql_error(ErrorId::kQueryLimit, "57014",
                                "the change has been made, but its views are still being filled");
     RS_ASSIGN_OR_RETURN(snapshot, database->snapshot());
-    if (snapshot->header().catalog != catalog && snapshot->header().is_filled) return Ok();
+    if (snapshot->header().catalog == catalog) continue;
+    if (!shown_wall_ns) shown_wall_ns = database->deps().clock->wall_ns();
+    RS_ASSIGN_OR_RETURN(warnings, unfilled_views(*database, snapshot.get(), *shown_wall_ns));
+    if (!warnings) continue;
+    for (const std::string& warning : *warnings)  // On a cluster, `rainstorm update` has given it too.
+      if (std::ranges::count(report->warnings, warning) == 0) report->warnings.push_back(warning);
+    return Ok();
   }
 }
 
@@ -150,7 +168,7 @@ StatusOr<UpdateReport> change_script(Database* database, const std::string& stat
   RS_ASSIGN_OR_RETURN(
       report, database->deps().update_command.empty() ? ask_run(*database, change) : ask_cluster(*database, change));
   if (report.changes_views && !only_plans)
-    RS_RETURN_IF_ERROR(wait_for_other_views(database, database->catalog().version_of_views));
+    RS_RETURN_IF_ERROR(wait_for_other_views(database, database->catalog().version_of_views, &report));
   const std::string words = absl::AsciiStrToLower(statements);
   if (!report.changes_views && !only_plans &&
       (absl::StrContains(words, "create") || absl::StrContains(words, "rename")))

@@ -85,7 +85,8 @@ Status TableReader::visit_rows(const sql::TableRead& table, const views::Snapsho
   const Catalog& catalog = database_.catalog();
   if (table.table >= catalog.views.size()) {
     const std::string all =
-        catalog.rows_of(table.table, snapshot_->header(), settings_, database_.deps().clock->wall_ns());
+        catalog.rows_of(table.table, snapshot_->header(), settings_, database_.deps().clock->wall_ns(),
+                        [this] { return database_.read_status(); });
     for_each_line(all, [&](std::string_view row) { visit("", {1, row}); });
     return Ok();
   }

@@ -523,6 +523,8 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
     if (!member.outage.empty()) report.failure = std::string(kServerWaitMark) + member.outage;
     TaskFacts& task = report.tasks.back();
     task.duplicates_rejected = member.duplicates;
+    task.outage = member.outage;
+    for (InputSymptoms& input : task.symptoms.inputs) input.stop = programs_.redact(input.stop);
     task.symptoms.top_key = programs_.redact_shortened(task.symptoms.top_key);
     for (const TaskId other : members_of(job_.graph, id))
       if (other != id) add_member_counters(other, member.task->counters_of(other), now_ns, &report);

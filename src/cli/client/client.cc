@@ -16,6 +16,7 @@
 #include "cli/client/jobs/submit.h"
 #include "cli/client/jobs/tap.h"
 #include "cli/client/jobs/top.h"
+#include "cli/client/jobs/why.h"
 #include "cli/client/nodes/browser.h"
 #include "cli/client/nodes/grep.h"
 #include "cli/client/nodes/machine.h"
@@ -89,6 +90,10 @@ class Client {
     if (command_.kind == Kind::kSubmit) return run_submit(command_, console_, backend_, &api_, cancelled);
     if (command_.kind == Kind::kSnapshot) return run_snapshot(command_, console_, &api_);
     if (is_lifecycle_command(command_.kind)) return run_lifecycle_command(command_, console_, &api_, cancelled);
+    if (explains_state(command_)) {
+      RS_RETURN_IF_ERROR(explain_state(command_, console_));
+      return static_cast<int>(Exit::kOk);
+    }
     RS_RETURN_IF_ERROR(api_.choose(whose()));
     if (command_.kind == Kind::kGrep) return run_grep(command_, console_, &api_);
     if (command_.kind == Kind::kUi) return run_ui(command_, console_, &api_);

@@ -4,12 +4,16 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
+#include "api/problem.h"
 #include "base/error.h"
 #include "cli/client/api_client.h"
 #include "cli/client/fields.h"
 #include "cli/client/jobs/jobs.h"
 #include "cli/result/formatted.h"
 #include "cli/result/records.h"
+#include "cli/values.h"
+#include "serve/local_server.h"
 
 namespace rs {
 namespace {
@@ -58,18 +62,37 @@ class JobQueryPrinter {
   bool is_complete_ = false;
   Status status_;
 };
+
+// The first line of a backend's output is an HTTP status.
+Status query_local_state(const JobQueryOrder& order, const Console& console, JobQueryPrinter* printer) {
+  constexpr std::string_view kSuccess = "200\n";
+  RS_ASSIGN_OR_RETURN(state, state_folder(console, order.job));
+  std::string head;  // The whole output, unless the query has succeeded.
+  const auto take = [&](std::string_view bytes) {
+    if (head.starts_with(kSuccess)) return printer->take(bytes);
+    head += bytes;
+    return !head.starts_with(kSuccess) || printer->take(std::string_view(head).substr(kSuccess.size()));
+  };
+  const InspectionOrder query{.kind = InspectionOrder::Kind::kQuery, .text = order.text, .may_change = true};
+  RS_RETURN_IF_ERROR(serve::query_state(state, query, console.environment("TMPDIR").value_or("/tmp"), take));
+  io::HttpAnswer problem;
+  if (head.starts_with(kSuccess) || !absl::SimpleAtoi(head.substr(0, head.find('\n')), &problem.status)) return Ok();
+  problem.body = head.substr(head.find('\n') + 1);
+  return problem_status(problem);
+}
 }  // namespace
 
 Status print_job_query(const JobQueryOrder& order, const Console& console, const ClientBackend& backend) {
   constexpr int64_t kAnswerMs = 65'000;  // A node gives a statement 60 s.
+  ResultStyle style = order.style;
+  if (!style.has_format()) style.format = console.stdout_is_terminal ? ResultFormat::kTable : ResultFormat::kCsv;
+  JobQueryPrinter printer(style, console);
+  if (order.job.find('/') != std::string::npos) return printer.finish(query_local_state(order, console, &printer));
   ClientCommand command;
   command.cluster = order.cluster;
   command.node = order.node;
   ApiClient client(command, console, backend);
   RS_RETURN_IF_ERROR(client.choose(ApiClient::Whose::kAny));
-  ResultStyle style = order.style;
-  if (!style.has_format()) style.format = console.stdout_is_terminal ? ResultFormat::kTable : ResultFormat::kCsv;
-  JobQueryPrinter printer(style, console);
   io::HttpCall call{.method = "POST",
                     .target = job_target(order.job) + "/query",
                     .body = dumped({{"text", order.text}, {"may_change", true}}),

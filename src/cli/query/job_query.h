@@ -1,4 +1,5 @@
-// `rainstorm sql --job`: has a node run a query on the views that a job serves, and prints the rows.
+// `rainstorm sql --job`: runs a query on the views that a job serves, and prints the rows. A job with a slash in its
+// name is a state on this machine.
 #pragma once
 #include <string>
 

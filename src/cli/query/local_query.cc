@@ -84,10 +84,6 @@ Status take_job_query(const Query& query, const CommandOptions& options, Invocat
                            name) == 0)
       return make_error(ErrorId::kOptionClash, name + " cannot be used with --job",
                         {{"next", "omit it: the node of the views runs the query"}});
-  if (options.job.find('/') != std::string::npos)
-    return make_error(ErrorId::kUsage, "--job takes a job of a cluster, and not a state",
-                      {{"next", "use psql with the URL that the job has printed, or omit --job and query 'view:" +
-                                    options.job + "/VIEW until=end'"}});
   to->command = Invocation::Command::kQueryJob;
   to->job_query = {options.cluster, options.node, options.job, query.text, to->style};
   if (options.json && options.format.empty()) to->job_query.style.format = ResultFormat::kJson;

@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/status_file.h"
 #include "base/error.h"
+#include "cli/run_ui/local_job.h"
 #include "embedded/state_folder.h"
+#include "io/real/real.h"  // tidy-allow(halves): it takes the clock of a served run, which is never simulated.
 #include "serve/script_change.h"
 #include "sql/script_edit.h"
 
@@ -22,6 +25,7 @@ class ServedRun {
         files_(backend.client.directory),
         watch_(watch) {
     watch_.stops = [this] { return stops(); };
+    watch_.observe = [this](const RunView& view) { observe(view); };
     watch_.planned = [this](const UpdateReport& update) { update_ = with_new_notes(update); };
     watch_.serve = [this, serve = watch.serve] {
       if (!std::exchange(has_served_, true)) serve::forget_requested_change(run_.view_directory, files_);
@@ -53,6 +57,12 @@ class ServedRun {
 
  private:
   enum class Phase : uint8_t { kServing, kStopping, kUpdating };
+
+  void observe(const RunView& view) {
+    if (view.is_last) return;
+    if (!job_) job_.emplace(run_, view, clock_.get());
+    if (job_->observe(view)) status_file_.write(run_.view_directory, job_->info(), clock_->wall_ns(), files_);
+  }
 
   bool stops() {
     if (phase_ == Phase::kStopping || is_cancelled_) return true;
@@ -110,6 +120,9 @@ class ServedRun {
   const Backend& backend_;
   io::Directory* const files_;
   RunWatch watch_;
+  const std::unique_ptr<io::Clock> clock_ = io::real_clock();
+  std::optional<LocalJob> job_;
+  StatusFileWriter status_file_;
   Phase phase_ = Phase::kServing;
   uint64_t id_ = 0;  // Of the last request.
   RunOptions next_;

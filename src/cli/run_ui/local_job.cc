@@ -36,19 +36,31 @@ LocalJob::LocalJob(const RunOptions& options, const RunView& view, io::Clock* cl
     : options_(options),
       clock_(*clock),
       nodes_{{.name = "local"}},
-      program_busy_ns_(view.segments.size()),
+      record_{.id = kLocalJobId},
       sampled_ns_(clock->now_ns()) {
-  for (const RunView::Segment& segment : view.segments) describe(segment, described_.empty());
-  record_ = {.id = kLocalJobId, .text = options.line.substr(0, kMostRecordText)};
-  record_.facts = facts_of_definition(options.job);
-  record_.exactly_once = !options.at_least_once;
-  record_.minted = described_.size();
   record_.submitted_wall_ns = clock->wall_ns();
+  take_plan(view);
+}
+
+// A job that serves views starts again for each change of its script. That counts as a new layout.
+void LocalJob::take_plan(const RunView& view) {
+  if (!described_.empty()) ++record_.layout;
+  start_number_ = view.start_number;
+  next_report_ns_ = 0;
+  program_busy_ns_.assign(view.segments.size(), 0);
+  described_.clear();
+  for (const RunView::Segment& segment : view.segments) describe(segment, described_.empty());
+  record_.text = options_.line.substr(0, kMostRecordText);
+  record_.facts = facts_of_definition(options_.job);
+  record_.exactly_once = !options_.at_least_once;
+  record_.former_processes = record_.minted;
+  record_.minted += described_.size();
+  record_.processes.clear();
   for (const ProcessReport& report : described_) record_.processes.push_back({.incarnation = report.incarnation});
-  record_.sink = options.job.sink.scheme;
-  record_.output = options.job.sink.path;
+  record_.sink = options_.job.sink.scheme;
+  record_.output = options_.job.sink.path;
   record_.input_bytes = view.input_bytes;
-  record_.endless = options.job.unbounded();
+  record_.endless = options_.job.unbounded();
   publish_record();
 }
 
@@ -62,7 +74,7 @@ void LocalJob::describe(const RunView::Segment& segment, bool is_first) {
     ProcessReport report = describe_process(job, ProcessId(task));
     RS_CHECK(report.metrics.has_value(), "a described process has metrics");
     report.process = ProcessId(static_cast<uint32_t>(described_.size()));
-    report.incarnation = Incarnation(described_.size() + 1);
+    report.incarnation = Incarnation(record_.minted + described_.size() + 1);
     report.stage += first_stage;
     for (OutputFacts& output : report.metrics->outputs) output.stage += first_stage;
     if (!is_first && !job.graph.tasks[task].sink) report.metrics->input.clear();
@@ -74,14 +86,16 @@ void LocalJob::describe(const RunView::Segment& segment, bool is_first) {
       sink.writes_output ? "> " + options_.job.sink.scheme + ":" + options_.job.sink.path : segment.program;
 }
 
-void LocalJob::observe(const RunView& view) {
-  RS_CHECK(view.segments.size() == program_busy_ns_.size() && !has_ended(record_.state), "one plan runs until the end");
+bool LocalJob::observe(const RunView& view) {
+  if (view.start_number != start_number_) take_plan(view);
+  RS_CHECK(view.segments.size() == program_busy_ns_.size() && !has_ended(record_.state), "a start has one plan");
   const int64_t now_ns = clock_.now_ns();
   sample_programs(view, now_ns);
-  if (now_ns < next_report_ns_ && !view.is_last) return;
+  if (now_ns < next_report_ns_ && !view.is_last) return false;
   next_report_ns_ = now_ns + kSecond;
   report(view, now_ns);
   monitor_.observe(record_, leader_.reports(record_), now_ns, clock_.wall_ns());
+  return true;
 }
 
 // A program counts as busy while it has input that it has not taken or not answered, and its reader waits for it.
@@ -110,6 +124,10 @@ void LocalJob::report(const RunView& view, int64_t now_ns) {
       add_counters(TaskId(t), *segment.counters[t], now_ns, clock_.wall_ns(), &report);
       TaskFacts& facts = report.tasks.front();
       facts.symptoms.is_pacer &= i == 0;
+      if (const auto outage = segment.outages.find(TaskId(t)); outage != segment.outages.end()) {
+        facts.outage = outage->second;
+        report.failure = std::string(kServerWaitMark) + facts.outage;
+      }
       if (TaskId(t) == sink && !segment.program.empty()) {
         const RunView::Segment& after = view.segments.at(i + 1);
         const TaskCounters& reader = *after.counters[after.graph->sources.front().value];

@@ -7,50 +7,29 @@
 #include <set>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "api/operation_text.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "engine/time/time_warnings.h"
 #include "format/text/utf8_bytes.h"
+#include "node/jobs/part_statuses.h"
 #include "operators/over/over.h"
 
 namespace rs {
 namespace {
-constexpr uint64_t kNoticeableMs = 3'000;  // A shorter silence or delay is part of normal operation.
-constexpr double kSaturatedShare = 0.8;    // A task that is this busy sets the pace.
-constexpr double kWorkingShare = 0.5;      // So does one that is this busy, if nothing else explains the pace.
-constexpr double kBlockedShare = 0.2;      // Every connection is full now and then, but not for this share of the time.
+constexpr double kSaturatedShare = 0.8;  // A task that is this busy sets the pace.
+constexpr double kWorkingShare = 0.5;    // So does one that is this busy, if nothing else explains the pace.
+constexpr double kBlockedShare = 0.2;    // Every connection is full now and then, but not for this share of the time.
 constexpr uint64_t kBacklogBytes = 64u << 20;
 constexpr uint32_t kHotKeyPercent = 40;   // Of the input of the key's task.
 constexpr uint32_t kOnlyKeyPercent = 80;  // The same in a stage with one task, where no skew can show.
 constexpr double kSkewedShare = 0.6;      // The other tasks of a skewed stage are at most this busy, relative to it.
 constexpr uint64_t kFarAheadMs = 60'000;
 constexpr uint64_t kOverdueStartMs = 30'000;
-constexpr size_t kShownOperationBytes = 60, kShownReasonBytes = 300;
-
-// Any bytes as one short line of UTF-8. Control characters, and all high bytes of other encodings, become escapes.
-std::string shown_text(std::string_view text, size_t most_bytes = kShownReasonBytes) {
-  const bool is_text = is_utf8(text);
-  std::string shown;
-  const auto starts_c1_control = [text](size_t at) {
-    return text[at] == '\xc2' && at + 1 < text.size() && static_cast<unsigned char>(text[at + 1]) < 0xa0;
-  };
-  for (size_t at = 0; at < text.size(); ++at) {
-    const char c = text[at];
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_control =
-        byte < 0x20 || byte == 0x7f || starts_c1_control(at) || (at > 0 && starts_c1_control(at - 1));
-    if (shown.size() >= most_bytes && !(is_text && (byte & 0xc0) == 0x80)) return shown + "...";
-    if (c == '\t')
-      shown += "\\t";
-    else if (is_control || (byte >= 0x80 && !is_text))
-      absl::StrAppendFormat(&shown, "\\x%02x", byte);
-    else
-      shown += c;
-  }
-  return shown;
-}
+constexpr size_t kShownOperationBytes = 60;
 
 // The last line that a program wrote to standard error, if the details of the reason have any.
 std::string_view last_stderr_line(std::string_view reason) {
@@ -96,7 +75,9 @@ class Diagnostician {
  private:
   JobDiagnosis ended() const;
   JobDiagnosis waiting(const JobWait& wait) const;
+  std::string stopped_table_advice(const std::string& reason) const;
   bool keeps_up() const;
+  JobDiagnosis with_costly_view(JobDiagnosis why) const;
   JobDiagnosis with_lost_rows(JobDiagnosis why) const;
   std::optional<JobDiagnosis> held_watermark() const;
   JobDiagnosis limited_by_intake() const;
@@ -140,7 +121,17 @@ JobDiagnosis Diagnostician::diagnose() const {
               "it goes on by itself when that row changes; or change the query with an update", task.stage};
   if (const std::optional<JobDiagnosis> sink = lagging_sink()) return *sink;
   if (keeps_up()) return with_lost_rows(held_watermark().value_or(limited_by_intake()));
-  return with_lost_rows(bottleneck().value_or(without_bottleneck()));
+  return with_lost_rows(with_costly_view(bottleneck().value_or(without_bottleneck())));
+}
+
+JobDiagnosis Diagnostician::with_costly_view(JobDiagnosis why) const {
+  const PartStatus* const view = costliest_view(job_.parts);
+  if (view == nullptr || (why.cause != JobCause::kSlowStage && why.cause != JobCause::kHotKey)) return why;
+  absl::StrAppend(&why.text, " The view ", shown_text(view->name), " takes most of the time.");
+  if (why.cause == JobCause::kHotKey) return why;
+  why.subject = view->name;
+  why.next = "simplify or drop that view, or move it to a job of its own";
+  return why;
 }
 
 // A job can keep up and still drop rows. The counts cover its whole life, so they do not change the severity.
@@ -184,7 +175,7 @@ JobDiagnosis Diagnostician::ended() const {
 
 JobDiagnosis Diagnostician::waiting(const JobWait& wait) const {
   RS_CHECK(!wait.reason.empty(), "a job waits for something");
-  JobDiagnosis why{.cause = wait.cause, .stage = wait.stage, .subject = wait.node};
+  JobDiagnosis why{.cause = wait.cause, .stage = wait.stage, .subject = wait.subject};
   const bool is_overdue = wait.cause == JobCause::kStarting && wait.waited_ms >= kOverdueStartMs;
   why.text = absl::StrCat(wait.stage ? name_of(*wait.stage) : "the job",
                           is_overdue ? " has waited " + rough_duration(wait.waited_ms) : " is waiting", " for ",
@@ -197,7 +188,22 @@ JobDiagnosis Diagnostician::waiting(const JobWait& wait) const {
   if (wait.cause == JobCause::kMetaStore) why.next = "check the meta store with rainstorm status";
   if (wait.cause == JobCause::kServer) why.next = "check that server; the job continues by itself when it responds";
   if (wait.cause == JobCause::kSlowStorage) why.next = "check the disks with rainstorm status";
+  if (wait.cause == JobCause::kStoppedTable) why.next = stopped_table_advice(wait.reason);
   return why;
+}
+
+// The reason has the code of the error, and the place of a line that is to blame (engine/source/input_health.cc).
+std::string Diagnostician::stopped_table_advice(const std::string& reason) const {
+  const auto has_code = [&reason](ErrorId id) {
+    return absl::StrContains(reason, absl::StrFormat("has stopped: RS%04d", error_row(id).number));
+  };
+  const std::string again = condition_.on_cluster ? command("resume") + " " : "a restart of the job with ";
+  if (has_code(ErrorId::kStreamExpired) || has_code(ErrorId::kSourceVanished))
+    return "restore the input, or continue after the gap with " + again + "--skip-missing";
+  if (absl::StrContains(reason, "; where: ") || absl::StrContains(reason, "; tuple: "))
+    return "set bad lines aside with on_error=quarantine in the source of the table, or with " + again +
+           "--on-error quarantine";
+  return "fix the cause; the job tries that source again by itself";
 }
 
 // Busy time alone cannot tell: a batch program is always busy while input flows, because it gets smaller batches when
@@ -352,6 +358,28 @@ JobDiagnosis diagnose(const JobCondition& condition) {
   RS_CHECK(why.stage || !why.bottleneck, "the bottleneck is a stage");
   why.text[0] = absl::ascii_toupper(static_cast<unsigned char>(why.text[0]));
   return why;
+}
+
+std::string shown_text(std::string_view text, size_t most_bytes) {
+  const bool is_text = is_utf8(text);
+  std::string shown;
+  const auto starts_c1_control = [text](size_t at) {
+    return text[at] == '\xc2' && at + 1 < text.size() && static_cast<unsigned char>(text[at + 1]) < 0xa0;
+  };
+  for (size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_control =
+        byte < 0x20 || byte == 0x7f || starts_c1_control(at) || (at > 0 && starts_c1_control(at - 1));
+    if (shown.size() >= most_bytes && !(is_text && (byte & 0xc0) == 0x80)) return shown + "...";
+    if (c == '\t')
+      shown += "\\t";
+    else if (is_control || (byte >= 0x80 && !is_text))
+      absl::StrAppendFormat(&shown, "\\x%02x", byte);
+    else
+      shown += c;
+  }
+  return shown;
 }
 
 std::optional<uint32_t> stage_in_reason(std::string_view reason) {

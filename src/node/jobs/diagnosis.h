@@ -12,13 +12,16 @@
 #include "engine/symptoms.h"
 
 namespace rs {
+constexpr uint64_t kNoticeableMs = 3'000;  // A shorter silence or delay is part of normal operation.
+constexpr size_t kShownReasonBytes = 300;
+
 // Something that stops a job until it is resolved.
 struct JobWait {
   JobCause cause = JobCause::kStarting;
   std::string reason = {};  // It completes "is waiting for". Lines after the first are details.
   std::optional<uint32_t> stage = {};
-  std::string node = {};   // The node that is missing or full, if there is one.
-  uint64_t waited_ms = 0;  // Zero if it is not known.
+  std::string subject = {};  // The node that is missing or full, or the source, if there is one.
+  uint64_t waited_ms = 0;    // Zero if it is not known.
 };
 
 struct TaskCondition {
@@ -42,6 +45,9 @@ struct JobCondition {
 };
 
 JobDiagnosis diagnose(const JobCondition& condition);
+
+// Any bytes as one short line of UTF-8. Control characters, and all high bytes of other encodings, become escapes.
+std::string shown_text(std::string_view text, size_t most_bytes = kShownReasonBytes);
 
 // The stage that the reason of a failed or retrying job names (control/job_decision.h), if it names one.
 std::optional<uint32_t> stage_in_reason(std::string_view reason);

@@ -164,7 +164,8 @@ JobAnswer jobs_answer(const AnswerFacts& facts, const std::string& job) {
     if (has_ended(record->state)) continue;
     for (uint32_t i = 0; i < record->processes.size(); ++i) add_process(facts, *record, ProcessId(i), &info);
     info.event_time = event_time_of(facts, *record);
-    const std::optional<JobWait> wait = wait_of(facts, *record);
+    info.parts = parts_of_job(facts, *record);
+    const std::optional<JobWait> wait = wait_of(facts, *record, info.parts);
     if (wait) info.reason = wait->reason;
     if (wait && record->state == JobState::kRunning) info.state = "WAITING";
     info.why = diagnose_job(facts, *record, info, wait);

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/time.h"
 #include "control/job_life.h"
+#include "node/jobs/part_statuses.h"
 
 namespace rs {
 namespace {
@@ -35,7 +36,7 @@ std::optional<JobWait> storage_wait(const Obstacles& obstacles) {
   for (const auto& [node, disk] : obstacles.disks) {
     if (disk.room != hydfs::Room::kEnough) {
       all.push_back(absl::StrCat("space on the disk of ", node, " (", disk.percent, " % full)"));
-      if (wait.node.empty()) wait = {.cause = JobCause::kFullDisk, .node = node};
+      if (wait.subject.empty()) wait = {.cause = JobCause::kFullDisk, .subject = node};
     } else if (disk.sync >= kSlowSync) {
       all.push_back(absl::StrCat("the slow disk of ", node));
     }
@@ -119,9 +120,10 @@ std::vector<TaskCondition> task_conditions(const AnswerFacts& facts, const JobRe
   }
   return tasks;
 }
-}  // namespace
 
-std::optional<JobWait> wait_of(const AnswerFacts& facts, const JobRecord& record) {
+enum class Servers : uint8_t { kCounted, kIgnored };
+
+std::optional<JobWait> first_wait(const AnswerFacts& facts, const JobRecord& record, Servers servers) {
   RS_CHECK(!has_ended(record.state), "the reason of a job that has ended is its error");
   if (const std::string decision = facts.leader.unwritten(record); !decision.empty())
     return JobWait{JobCause::kMetaStore, absl::StrCat("the meta store, to ", decision, meta_remark(facts.obstacles))};
@@ -140,7 +142,7 @@ std::optional<JobWait> wait_of(const AnswerFacts& facts, const JobRecord& record
   for (uint32_t i = 0; i < record.processes.size(); ++i) {
     const ProcessReport* report = facts.leader.report(record, ProcessId(i));
     std::optional<JobWait> wait = process_wait(report, facts.name_of(record.processes[i].node), storage);
-    if (!wait) continue;
+    if (!wait || (wait->cause == JobCause::kServer && servers == Servers::kIgnored)) continue;
     wait->stage = reported_stage(report);
     if (report != nullptr)
       wait->waited_ms = static_cast<uint64_t>(facts.leader.state_age_ns(record, ProcessId(i)) / kMillisecond);
@@ -149,20 +151,8 @@ std::optional<JobWait> wait_of(const AnswerFacts& facts, const JobRecord& record
   return std::nullopt;
 }
 
-JobWait wait_for_leader(const AnswerFacts& facts) {
-  const std::vector<std::string> lost = lost_node_names(facts);
-  if (2 * lost.size() > facts.nodes.size())
-    return {.cause = JobCause::kMissingNode,
-            .reason = absl::StrCat("more nodes; down or unreachable: ", absl::StrJoin(lost, ", "),
-                                   ". Its counts are unknown until then"),
-            .node = lost.front()};
-  return {facts.obstacles.meta.empty() ? JobCause::kMissingNode : JobCause::kMetaStore,
-          absl::StrCat("a new leader", meta_remark(facts.obstacles), "; running tasks continue meanwhile")};
-}
-
-JobDiagnosis diagnose_job(const AnswerFacts& facts, const JobRecord& record, const JobInfo& info,
-                          std::optional<JobWait> wait) {
-  RS_CHECK(info.id == record.id, "both describe one job");
+std::optional<JobWait> with_missing_nodes(const AnswerFacts& facts, const JobRecord& record,
+                                          std::optional<JobWait> wait) {
   // These waits are only consequences if a node is missing.
   const bool is_vague = wait && (wait->cause == JobCause::kStarting || wait->cause == JobCause::kSlowStorage);
   const std::vector<std::string> lost = lost_node_names(facts);
@@ -172,6 +162,60 @@ JobDiagnosis diagnose_job(const AnswerFacts& facts, const JobRecord& record, con
   } else if (!wait || is_vague) {
     if (std::optional<JobWait> missing = missing_node_wait(facts, record)) wait = std::move(missing);
   }
+  return wait;
+}
+
+// What stops all parts of a job that isolates failures.
+std::optional<JobWait> stall_of(const AnswerFacts& facts, const JobRecord& record) {
+  return with_missing_nodes(facts, record, first_wait(facts, record, Servers::kIgnored));
+}
+
+std::optional<JobWait> part_wait(const std::vector<PartStatus>& parts) {
+  for (const PartState state : {PartState::kStopped, PartState::kDown}) {
+    const auto part = std::ranges::find(parts, state, &PartStatus::status);
+    if (part == parts.end()) continue;
+    const bool is_down = state == PartState::kDown;
+    return JobWait{.cause = is_down ? JobCause::kServer : JobCause::kStoppedTable,
+                   .reason = absl::StrCat(std::string(is_down ? kServerWaitMark : ""), "the ",
+                                          std::string(part_kind_name(part->kind)), " ", part->name,
+                                          is_down ? " is down: " : ", which has stopped: ", part->cause),
+                   .subject = part->name};
+  }
+  return std::nullopt;
+}
+}  // namespace
+
+std::vector<PartStatus> parts_of_job(const AnswerFacts& facts, const JobRecord& record) {
+  const std::vector<const ProcessReport*> reports = facts.leader.reports(record);
+  const auto has_parts = [](const ProcessReport* report) { return report != nullptr && report->parts; };
+  if (std::ranges::none_of(reports, has_parts)) return {};
+  return part_statuses(reports, stall_of(facts, record));
+}
+
+std::optional<JobWait> wait_of(const AnswerFacts& facts, const JobRecord& record,
+                               const std::vector<PartStatus>& parts) {
+  const std::optional<JobWait> wait = first_wait(facts, record, Servers::kCounted);
+  const std::optional<JobWait> of_part = part_wait(parts);
+  return of_part && (!wait || wait->cause == JobCause::kServer) ? of_part : wait;
+}
+
+JobWait wait_for_leader(const AnswerFacts& facts) {
+  const std::vector<std::string> lost = lost_node_names(facts);
+  if (2 * lost.size() > facts.nodes.size())
+    return {.cause = JobCause::kMissingNode,
+            .reason = absl::StrCat("more nodes; down or unreachable: ", absl::StrJoin(lost, ", "),
+                                   ". Its counts are unknown until then"),
+            .subject = lost.front()};
+  return {facts.obstacles.meta.empty() ? JobCause::kMissingNode : JobCause::kMetaStore,
+          absl::StrCat("a new leader", meta_remark(facts.obstacles), "; running tasks continue meanwhile")};
+}
+
+JobDiagnosis diagnose_job(const AnswerFacts& facts, const JobRecord& record, const JobInfo& info,
+                          std::optional<JobWait> wait) {
+  RS_CHECK(info.id == record.id, "both describe one job");
+  // A node that is missing stops all parts of a job, so it matters more than what stops one of them.
+  std::optional<JobWait> stall = info.parts.empty() ? std::nullopt : stall_of(facts, record);
+  wait = stall ? std::move(stall) : with_missing_nodes(facts, record, std::move(wait));
   return diagnose({info, std::move(wait), task_conditions(facts, record), facts.on_cluster});
 }
 }  // namespace rs

@@ -94,6 +94,17 @@ void measure_totals(const JobMetrics& metrics, const Series& series) {
                  metrics.sum(&StageMetrics::quarantined_rows));
 }
 
+void measure_part(const PartStatus& part, const Series& job) {
+  const Series series = job.with("kind", std::string(part_kind_name(part.kind))).with("name", part.name);
+  for (const PartState state : states_of_part(part.kind))
+    series.with("status", std::string(part_state_name(state)))
+        .gauge("part_status", "1 for the status that the view, source or sink has, and 0 for the others.",
+               part.status == state);
+  if (part.lag_ms)
+    series.gauge("part_lag_seconds", "How far the view, source or sink is behind its input.",
+                 static_cast<double>(*part.lag_ms) / 1000);
+}
+
 void measure_running(const JobInfo& job, const JobMetrics& metrics, const Series& series) {
   RS_CHECK(job.ended_wall_ns == 0, "a job that has ended has no load");
   const JobLoad& load = metrics.load;
@@ -134,6 +145,7 @@ void measure_jobs(const std::vector<JobInfo>& jobs, const MetricsOfJob& metrics_
     series.counter("job_restarts", "Tasks of the job that were replaced.", job.restarts);
     if (job.wal_bytes)
       series.gauge("job_wal_bytes", "WAL that PostgreSQL keeps for the job, also while it is stopped.", *job.wal_bytes);
+    for (const PartStatus& part : job.parts) measure_part(part, series);
     if (metrics == nullptr || metrics->stages.empty()) continue;
     measure_totals(*metrics, series);
     if (!ended) measure_running(job, *metrics, series);

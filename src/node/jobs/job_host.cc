@@ -692,6 +692,8 @@ void JobHost::receive(const Uuid& from, const io::Frame& frame) {
   } else if (frame.type == kQuestionFrame && decode(frame.body, &question)) {
     answer = this->answer(question);
     if (is_older(from)) drop_recent_fields(&answer);
+    const auto asker = std::ranges::find(nodes_, from, &ClusterNode::node);
+    if (asker == nodes_.end() || asker->level < kLevel060) drop_parts(&answer);
     // A node that asks for metrics can read them, even if its announcement has not arrived here yet.
     if (!has_metrics(from) && question.kind != NodeQuestion::Kind::kMetrics) drop_metrics(&answer);
     send(from, {kAnswerFrame, encode(answer)});

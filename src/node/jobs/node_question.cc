@@ -9,7 +9,7 @@ namespace {
 constexpr char kQuestionFormat = 1;
 constexpr char kLongAnswerFormat = 2, kLiveAnswerFormat = 3, kResumeAnswerFormat = 4;  // Each adds fields.
 constexpr char kTimeAnswerFormat = 5, kMetricsAnswerFormat = 6, kCommittedAnswerFormat = 7, kKeysAnswerFormat = 8;
-constexpr char kWalAnswerFormat = 9;
+constexpr char kWalAnswerFormat = 9, kPartsAnswerFormat = 10;
 
 bool needs_metrics_format(const JobAnswer& answer) {
   return answer.metrics || std::ranges::any_of(answer.jobs, [](const JobInfo& job) { return job.why.has_value(); }) ||
@@ -18,6 +18,8 @@ bool needs_metrics_format(const JobAnswer& answer) {
 
 // An answer is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char answer_format(const NodeAnswer& answer) {
+  if (std::ranges::any_of(answer.answer.jobs, [](const JobInfo& job) { return !job.parts.empty(); }))
+    return kPartsAnswerFormat;
   if (std::ranges::any_of(answer.answer.jobs, [](const JobInfo& job) { return job.wal_bytes.has_value(); }))
     return kWalAnswerFormat;
   if (!answer.answer.state_keys.empty()) return kKeysAnswerFormat;
@@ -44,6 +46,7 @@ void later_fields(char format, JobAnswer* answer, Fields& f) {
     if (format >= kTimeAnswerFormat) f(job.event_time);
     if (format >= kMetricsAnswerFormat) f(job.why);
     if (format >= kWalAnswerFormat) f(job.wal_bytes);
+    if (format >= kPartsAnswerFormat) f(job.parts);
   }
   if (format < kMetricsAnswerFormat) return;
   for (JobTask& task : answer->tasks) f(task.address);
@@ -135,6 +138,13 @@ void drop_metrics(NodeAnswer* answer) {
   for (JobInfo& job : answer->answer.jobs) job.why.reset();
   for (JobTask& task : answer->answer.tasks) task.address.clear();
   answer->answer.metrics.reset();
+}
+
+void drop_parts(NodeAnswer* answer) {
+  for (JobInfo& job : answer->answer.jobs) {
+    job.parts.clear();
+    if (job.why && job.why->cause == JobCause::kStoppedTable) job.why->cause = JobCause::kRetries;
+  }
 }
 
 std::string encode(const NodeQuestion& question) { return kQuestionFormat + write_fields(question); }

@@ -27,6 +27,7 @@ constexpr uint32_t kMaxQuestionBytes = 4u << 10, kMaxAnswerBytes = 8u << 20;
 
 void drop_recent_fields(NodeAnswer* answer);  // Makes the answer readable by a node of an older release.
 void drop_metrics(NodeAnswer* answer);        // Makes it readable by a node whose release level is below kMetricsLevel.
+void drop_parts(NodeAnswer* answer);          // The same for kLevel060.
 
 std::string encode(const NodeQuestion& question);
 std::string encode(const NodeAnswer& answer);

@@ -36,18 +36,13 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
                     JobTime{-5, "a.log", "idle", 6, 7}};
   const JobTask task{"j7", 1, 2, "n3", 4, "count", "jobs/j7/count.0.log", "running", 5, 6.5, 7.5, 0.5, 0.25, 8, 9};
   NodeAnswer read;
-  JobInfo follower = job;
-  follower.wal_bytes = 5;
-  ASSERT_TRUE(decode(encode(NodeAnswer{.answer = {{follower}}}), &read));
-  EXPECT_EQ(read.answer.jobs.at(0).wal_bytes, 5U);
-  read = {};
   ASSERT_TRUE(decode(encode(NodeAnswer{.id = 8, .trouble = "none", .answer = {{job}, {task}}}), &read));
   EXPECT_EQ(read.id, 8U);
   EXPECT_EQ(read.trouble, "none");
   ASSERT_EQ(read.answer.jobs.size(), 1U);
   const auto& [id, text, state, reason, delivery, output, begin, submitted, ended, seconds, in, out, bytes, total,
                tasks, restarts, duplicates, missing, rate, sink, endless, lag, expiring, name, partial, resumable,
-               changing, time, why, submitter, sql, failed_update, plan_file, wal_bytes, facts] =
+               changing, time, why, submitter, sql, failed_update, plan_file, wal_bytes, facts, parts] =
       read.answer.jobs[0];  // a field that is added is missed here
   EXPECT_EQ(std::tie(id, text, state, reason, delivery, output),
             std::tie(job.id, job.text, job.state, job.reason, job.delivery, job.output));
@@ -73,6 +68,17 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
             std::tie(task.operation, task.log, task.state, task.incarnation, task.rate));
   EXPECT_EQ(std::tie(pace_out, busy, blocked, keys, kept),
             std::tie(task.rate_out, task.busy, task.blocked, task.state_keys, task.state_bytes));
+}
+
+TEST(NodeQuestionTest, LaterFormatsHaveTheKeptLogAndTheParts) {
+  NodeAnswer sent, read;
+  sent.answer.jobs.emplace_back().wal_bytes = 5;
+  ASSERT_TRUE(decode(encode(sent), &read));
+  EXPECT_EQ(read.answer.jobs.at(0).wal_bytes, 5U);
+  sent.answer.jobs[0].parts = {{.name = "totals"}};
+  read = {};
+  ASSERT_TRUE(decode(encode(sent), &read));
+  EXPECT_EQ(read.answer.jobs.at(0).parts.at(0).name, "totals");
 }
 
 TEST(NodeQuestionTest, MetricsNeedTheSixthFormat) {

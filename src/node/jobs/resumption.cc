@@ -1,5 +1,6 @@
 #include "node/jobs/resumption.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -67,7 +68,7 @@ JobAnswer Resumption::answer(const JobRecord& record, const char* outcome) const
 
 void Resumption::begin() {
   ++attempts_;
-  attempt_ = std::make_unique<Attempt>();
+  attempt_ = std::make_shared<Attempt>();
   const KnownJob* known = host_.jobs().resolve(job_);
   if (known == nullptr) return finish(no_job(job_));
   const JobRecord& record = known->record;
@@ -81,9 +82,26 @@ void Resumption::begin() {
     StatusOr<SubmittedJob> plan = decode_job(*bytes);
     if (!plan.ok()) return finish(plan.status());
     attempt_->plan = *std::move(plan);
-    attempt_->lookup.emplace(files(), request_);
-    attempt_->lookup->start([this](const StatusOr<Shipment>& shipment) { amend(shipment); });
+    const bool may_have_one = attempt_->plan.graph.isolates_failures && !has_ended(attempt_->seen.state);
+    may_have_one&& command_ == Command::kResume ? find_stopped_table() : look_up_shipment();
   });
+}
+
+// The record does not show a stopped table. Only the reports do, which the leader has.
+void Resumption::find_stopped_table() {
+  const auto answered = [this, weak = std::weak_ptr(attempt_)](const StatusOr<JobAnswer>& given) {
+    if (weak.expired()) return;
+    attempt_->has_stopped_table =
+        given.ok() && !given->jobs.empty() &&
+        std::ranges::count(given->jobs.front().parts, PartState::kStopped, &PartStatus::status) > 0;
+    look_up_shipment();
+  };
+  host_.ask({.kind = NodeQuestion::Kind::kList, .job = attempt_->seen.id}, "", answered);
+}
+
+void Resumption::look_up_shipment() {
+  attempt_->lookup.emplace(files(), request_);
+  attempt_->lookup->start([this](const StatusOr<Shipment>& shipment) { amend(shipment); });
 }
 
 void Resumption::amend(const StatusOr<Shipment>& shipment) {
@@ -91,7 +109,8 @@ void Resumption::amend(const StatusOr<Shipment>& shipment) {
   Attempt& attempt = *attempt_;
   const auto changes = amend_plan(request_, *shipment, &attempt.plan, &attempt.secret, &host_.deps().random);
   if (changes.ok()) attempt.changes = *changes;
-  const bool restarts = is_resumable(attempt.seen) || (is_retrying(attempt.seen) && command_ == Command::kResume);
+  const bool restarts = is_resumable(attempt.seen) || attempt.has_stopped_table ||
+                        (is_retrying(attempt.seen) && command_ == Command::kResume);
   if (!restarts) return attach(changes.status());
   if (!changes.ok()) return finish(changes.status());
   if (!attempt.changes.empty())
@@ -163,7 +182,8 @@ void Resumption::swap() {
   const KnownJob* known = host_.jobs().resolve(job_);
   const bool same = known != nullptr && known->record.spec == attempt.seen.spec &&
                     known->record.secret == attempt.seen.secret &&
-                    (is_resumable(known->record) || (is_retrying(known->record) && is_retrying(attempt.seen)));
+                    (is_resumable(known->record) || (is_retrying(known->record) && is_retrying(attempt.seen)) ||
+                     (attempt.has_stopped_table && !has_ended(known->record.state)));
   if (!same) return remove_plan([this] { start_over(changed_meanwhile(job_)); });
   const auto refuse = [this](const Status& why) { remove_plan([this, why] { finish(why); }); };
 

@@ -1,6 +1,6 @@
-// Continues a job that has failed, was stopped, or is waiting to retry a task. It reads the job's plan, amends it with
-// the request, checks that the outputs still exist, stores the plan if it changed, and then restarts every process with
-// one compare-and-swap of the record (L9). If the job changes meanwhile, it starts over.
+// Continues a job that has failed, was stopped, is waiting to retry a task, or has a stopped table. It reads the job's
+// plan, amends it with the request, checks that the outputs still exist, stores the plan if it changed, and then
+// restarts every process with one compare-and-swap of the record (L9). If the job changes meanwhile, it starts over.
 #pragma once
 #include <functional>
 #include <memory>
@@ -34,6 +34,7 @@ class Resumption {
     JobRecord seen;
     SubmittedJob plan;
     Uuid secret;
+    bool has_stopped_table = false;
     std::vector<std::string> changes;
     Uuid amended_spec;  // Zero until the amended plan is being stored.
     std::optional<WholeFile> reading;
@@ -43,6 +44,8 @@ class Resumption {
     std::optional<SpecWriter> writing;
   };
   void begin();
+  void find_stopped_table();
+  void look_up_shipment();
   void amend(const StatusOr<Shipment>& shipment);
   void attach(const Status& amended);
   void check_outputs();
@@ -62,7 +65,7 @@ class Resumption {
   const Command command_;
   files::Calls calls_;
   ServiceClient client_;
-  std::unique_ptr<Attempt> attempt_;
+  std::shared_ptr<Attempt> attempt_;  // A question to the leader holds it weakly, because it cannot be withdrawn.
   int attempts_ = 0;
   io::MetaCall committing_;  // The last one.
   bool starts_over_ = false, finished_ = false;

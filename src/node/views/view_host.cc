@@ -1,5 +1,6 @@
 #include "node/views/view_host.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,7 @@ ViewHost::ViewHost(Options options, Deps deps)
       deps_(std::move(deps)),
       places_(options_.node, options_.folder + kViewsFolder, &deps_.core.jobs().jobs(), &deps_.core.file_deps(),
               &deps_.directory),
+      statuses_(&deps_.core.jobs(), &places_),
       requests_(options_.node, {deps_.core.file_deps(), deps_.network, places_, [this] { return port_for_nodes(); }}),
       queue_(deps_.wake),
       gateway_(gateway_options()) {
@@ -123,6 +125,7 @@ Status ViewHost::listen() {
 int64_t ViewHost::step() {
   queue_.step();
   places_.step();
-  return requests_.step();
+  const int64_t statuses_ns = statuses_.step();
+  return std::min(statuses_ns, requests_.step());
 }
 }  // namespace rs

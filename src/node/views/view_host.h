@@ -13,6 +13,7 @@
 #include "node/node_core.h"
 #include "node/views/loop_queue.h"
 #include "node/views/view_requests.h"
+#include "node/views/view_statuses.h"
 #include "pgwire/gateway.h"
 
 namespace rs {
@@ -53,6 +54,7 @@ class ViewHost {
   const Options options_;
   const Deps deps_;
   ViewPlaces places_;
+  ViewStatuses statuses_;
   ViewRequests requests_;
   std::list<std::unique_ptr<storage::Call>> routing_;
   LoopQueue queue_;

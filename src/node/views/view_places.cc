@@ -74,8 +74,14 @@ void ViewPlaces::step() {
   if (now_ns < sweep_ns_ && swept_at_ == jobs_.watched()) return;
   sweep_ns_ = now_ns + kSecond;
   swept_at_ = jobs_.watched();
-  for (const std::string& job : directory_.list(folder_).value_or(std::vector<std::string>()))
-    if (!may_be_here(job)) io::remove_lmdb_directory(directory(job));
+  jobs_here_.clear();
+  for (const std::string& name : directory_.list(folder_).value_or(std::vector<std::string>())) {
+    const std::string job = name.substr(0, name.find('.'));  // The files beside a directory have a suffix.
+    if (!may_be_here(job))
+      io::remove_lmdb_directory(directory(name));
+    else if (name == job)
+      jobs_here_.insert(job);
+  }
   std::erase_if(plans_, [this](const auto& plan) {
     const KnownJob* const known = jobs_.find(plan.first);
     return known == nullptr || has_ended(known->record.state);

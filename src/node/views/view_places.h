@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "control/known_jobs.h"
@@ -25,6 +26,7 @@ class ViewPlaces {
   // Returns nothing while the job's plan is being read. Errors: kNoJob, kNoView, kViewsAway.
   std::optional<StatusOr<ViewPlace>> find(const std::string& id_or_name);
   std::string directory(const std::string& job) const { return folder_ + "/" + job; }
+  const std::set<std::string>& jobs_here() const { return jobs_here_; }  // Their directories existed a moment ago.
   void step();
 
  private:
@@ -41,6 +43,7 @@ class ViewPlaces {
   const files::Deps& files_;
   io::Directory& directory_;
   std::map<std::string, Plan> plans_;
+  std::set<std::string> jobs_here_;
   io::Revision swept_at_;
   int64_t sweep_ns_ = 0;
 };

@@ -11,12 +11,21 @@ export interface Diagnosis {
   severity: "ok" | "warning" | "error";
 }
 
+export interface Part {
+  kind: "view" | "source" | "sink";
+  name: string;
+  status: string;
+  cause?: string;
+  lag_seconds?: number;
+}
+
 export interface Job {
   job: string;
   name?: string;
   state: JobState;
   reason?: string;
   why?: Diagnosis;
+  parts?: Part[];
   text: string;
   delivery: string;
   /** The scheme of the job's last sink. */

@@ -8,21 +8,27 @@ const STATE_TONES: Record<string, Tone> = {
   alive: "ok",
   running: "ok",
   refuted: "ok",
+  current: "ok",
+  reading: "ok",
+  filling: "info",
   starting: "info",
   draining: "info",
   finished: "info",
   waiting: "warning",
   suspect: "warning",
   suspected: "warning",
+  behind: "warning",
+  stale: "warning",
+  down: "error",
   failed: "error",
 };
 
 export const stateName = (state: string) => (state === "CANCELED" ? "stopped" : state.toLowerCase());
 
-/** The state of a job, a task or a node. */
-export function StateBadge({ state }: { state: string }) {
+/** The state of a job, a task, a node, a view, a source or a sink. */
+export function StateBadge({ state, tone }: { state: string; tone?: Tone }) {
   const name = stateName(state);
-  return <span class={`badge state ${STATE_TONES[name] ?? ""}`}>{name}</span>;
+  return <span class={`badge state ${tone ?? STATE_TONES[name] ?? ""}`}>{name}</span>;
 }
 
 export function Meter({ fraction, tone = "info" }: { fraction: number; tone?: Tone }) {

@@ -18,6 +18,7 @@ import { CommitsTab } from "./commits";
 import { appendHistory, endHistory } from "./history";
 import { FailuresTab, LogsTab } from "./logs";
 import { OverviewTab } from "./overview";
+import { Parts } from "./parts";
 import { useQuery } from "./query";
 import { RefusedTab, ResultsTab } from "./results";
 import { ScalingTab } from "./scaling";
@@ -137,6 +138,7 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
           </a>
         ))}
       </nav>
+      {job.parts && current?.path === "overview" && <Parts parts={job.parts} />}
       {current?.view}
     </>
   );

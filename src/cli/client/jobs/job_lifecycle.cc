@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "api/part_status_json.h"
 #include "api/target.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -27,6 +28,18 @@
 
 namespace rs {
 namespace {
+// The reason is the message of an error, followed by a line for each of its details.
+Status given_up_update(const Json& job) {
+  constexpr std::string_view kAdvice = "\nnext: ";
+  const auto first_line = [](const std::string& text) { return text.substr(0, text.find('\n')); };
+  const std::string reason = text_in(job, "failed_update");
+  const size_t at = reason.find(kAdvice);
+  const std::string advice = at == std::string::npos ? "" : first_line(reason.substr(at + kAdvice.size())) + "; ";
+  return make_error(ErrorId::kUpdateRefused,
+                    "the update was given up, and " + job_label(job) + " continues as it was: " + first_line(reason),
+                    {{"next", advice + "see the details with rainstorm logs " + text_in(job, "job")}});
+}
+
 using Kind = ClientCommand::Kind;
 
 bool is_repair_warning(const Json& line) {
@@ -249,21 +262,47 @@ class LifecycleCommand {
     return Ok();
   }
 
-  StatusOr<Json> version_of_views(const Json& job) const {
-    const Json query = {{"text", "SELECT version FROM rainstorm_views"}, {"rows", 1}};
+  StatusOr<Json> query_views(const Json& job, const char* text, uint64_t most_rows) const {
+    const Json query = {{"text", text}, {"rows", most_rows}};
     const std::string target = job_target(text_in(job, "job")) + "/query";
     RS_ASSIGN_OR_RETURN(table, ask_json({.method = "POST", .target = target, .body = dumped(query)}, client_));
     return list_in(table, "rows");
   }
 
-  // The new views appear when their task has loaded them, and when the inputs that they add have been read.
-  Status await_other_views(const Json& job, const Json& old_version) const {
-    constexpr int64_t kPollMs = 50;
-    for (; version_of_views(job).value_or(old_version) == old_version; backend_.nap(kPollMs)) {
-      RS_ASSIGN_OR_RETURN(now, ask_json({.target = job_target(text_in(job, "job"))}, client_));
-      if (has_ended(now)) return judge_end(now);
+  StatusOr<Json> version_of_views(const Json& job) const {
+    return query_views(job, "SELECT version FROM rainstorm_views", 1);
+  }
+
+  // Returns a warning for each view that cannot be filled, or nothing if it is worth waiting for one of them.
+  std::optional<Json> unfilled_views(const Json& job) const {
+    constexpr uint64_t kMostViews = 1000;
+    const StatusOr<Json> rows = query_views(job, "SELECT name FROM rainstorm_views WHERE NOT is_filled", kMostViews);
+    if (!rows.ok()) return std::nullopt;
+    const std::vector<PartStatus> parts = parts_in(job);
+    Json warnings = Json::array();
+    for (const Json& row : *rows) {
+      if (!row.is_array() || row.empty() || !row[0].is_string()) continue;
+      const std::optional<std::string> warning = unfillable_warning(parts, row[0].get<std::string>());
+      if (!warning) return std::nullopt;
+      warnings.push_back(*warning);
     }
-    return Ok();
+    return std::optional<Json>(std::in_place, std::move(warnings));
+  }
+
+  // The new views appear when their task has loaded them, and are filled when the inputs that they add have been read.
+  // Returns the warnings about those that cannot be filled at present.
+  StatusOr<Json> await_other_views(const Json& job, const Json& old_version) const {
+    constexpr int64_t kPollMs = 50;
+    for (bool have_appeared = false;; backend_.nap(kPollMs)) {
+      have_appeared = have_appeared || version_of_views(job).value_or(old_version) != old_version;
+      RS_ASSIGN_OR_RETURN(now, ask_json({.target = job_target(text_in(job, "job"))}, client_));
+      if (has_ended(now)) {
+        RS_RETURN_IF_ERROR(judge_end(now));
+        return Json::array();
+      }
+      if (std::optional<Json> warnings = have_appeared ? unfilled_views(now) : std::nullopt)
+        return *std::move(warnings);
+    }
   }
 
   Status await_update(const Json& accepted, const Json& old_views) {
@@ -280,16 +319,15 @@ class LifecycleCommand {
                         job_label(job) + " finished before the update took effect; the old job handled all input",
                         {{"next", "rainstorm jobs " + text_in(job, "job")}});
     }
-    if (has(job, "failed_update") && flag_in(accepted, "changing"))
-      return make_error(ErrorId::kUpdateRefused,
-                        "the update was given up, and " + job_label(job) + " continues as it was: " +
-                            text_in(job, "failed_update").substr(0, text_in(job, "failed_update").find('\n')),
-                        {{"next", "see the details with rainstorm logs " + text_in(job, "job")}});
-    if (flag_in(accepted, "changes_views") && !old_views.is_null())
-      RS_RETURN_IF_ERROR(await_other_views(job, old_views));
+    if (has(job, "failed_update") && flag_in(accepted, "changing")) return given_up_update(job);
     job["changes"] = changes;
     for (const char* field : {"changes_views", "warnings"})
       if (has(accepted, field)) job[field] = accepted[field];
+    if (flag_in(accepted, "changes_views") && !old_views.is_null()) {
+      RS_ASSIGN_OR_RETURN(warnings, await_other_views(job, old_views));
+      print_warnings({{"warnings", warnings}}, command_, console_);
+      for (const Json& warning : warnings) job["warnings"].push_back(warning);
+    }
     report(job, changes.empty() ? job_label(job) + " is unchanged\n" : "updated " + job_label(job) + "\n");
     return Ok();
   }
