@@ -166,8 +166,8 @@ class EmbeddedRun {
   }
 
   Status explain(const Status& failure) const {
-    return with_advice(
-        failure, {options_, site_, resumed_, draining_ && updates_, is_repaired_, repair_.obstacle, has_weights_});
+    return with_advice(failure, {options_, site_, resumed_, draining_ && updates_, is_repaired_, repair_.obstacle,
+                                 has_weights_, is_filling_});
   }
 
  private:
@@ -550,7 +550,9 @@ class EmbeddedRun {
                     &scratch};
     move.filled = next_->change.filled;
     move.is_cancelled = [this] { return signals() > 0; };
+    is_filling_ = true;
     RS_ASSIGN_OR_RETURN(next, move_to_next_layout(std::move(move), state_->path(), directory_.get()));
+    is_filling_ = false;
     record_.layout = next;
     record_.sources = static_cast<uint32_t>(before.sources.size());
     failpoint("layout.written");
@@ -750,6 +752,7 @@ class EmbeddedRun {
   RepairPlan repair_;                  // For the rows on which the old job fails before that change.
   bool updates_ = false;               // It is an update, and not only a rescale.
   bool rescales_ = false;              // It has other numbers of tasks.
+  bool is_filling_ = false;            // See RunFacts.
   bool is_repaired_ = false;           // The old plan has repairs (E24).
   bool draining_ = false;              // The old plan runs without new input.
   bool settled_ = false;               // The drain is complete.

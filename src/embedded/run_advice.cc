@@ -80,6 +80,11 @@ Status with_way_out(const Status& status, const RunFacts& run) {
       details.back().second += "; or add --on-error quarantine to set aside the lines on which it fails";
     return make_error(report.row->id, report.message, details);
   }
+  if (run.is_filling && is_row_failure(status)) {  // A quarantine takes no row that the job already holds.
+    ErrorDetails details = report.details;
+    details.emplace_back("note", "the update fails on a row that the job holds, and has not taken effect");
+    return make_error(report.row->id, report.message, details);
+  }
   const bool of_tuple = is_tuple_error(report.row->id);
   if (options.state && options.quarantine.empty() && !of_tuple && is_row_failure(status)) {
     ErrorDetails details = report.details;

@@ -13,6 +13,7 @@ struct RunFacts {
   bool is_repaired = false;   // Its failing rows passed through the new stages.
   std::string obstacle = {};  // See RepairPlan.
   bool has_weights = false;   // The job computes with weights, so an update cannot change its stages (R3).
+  bool is_filling = false;    // The failure came while an update computed its new state from the old one.
 };
 
 Status with_advice(const Status& failure, const RunFacts& run);
