@@ -13,35 +13,13 @@ namespace {
 
 const Term* term_of_hash(uint64_t hash, Terms* terms) { return terms->make(Term::Kind::kColumn, absl::StrCat(hash)); }
 
-// A zero has one spelling, by which GuardSearch knows it. Any other constant keeps its type.
+// A zero has one spelling, by which only_adds_guards() knows it. Any other constant keeps its type.
 const Term* term_of_constant(const std::string& typed, Terms* terms) {
   rows::Arena arena;
   const rows::Value value = rows::read_typed(typed, &arena).value_or(rows::Value());
   const bool is_zero = value.type == rows::Type::kInteger && value.integer == 0;
   return terms->make(Term::Kind::kLiteral, is_zero ? "0" : typed);
 }
-
-// Decides whether a term is another one with guards that change only the rows on which that one fails. It accepts fewer
-// guards than is_same_measure(), because a view must equal its query on all rows: in SQL, 1 / 0 is no error.
-class GuardSearch {
- public:
-  bool guards(const Term& guarded, const Term& plain, bool is_divisor = false) {
-    constexpr size_t kMostPairs = 1000;  // It bounds the work and the depth. Terms that exceed it count as different.
-    if (guarded.hash == plain.hash) return true;
-    const std::vector<const Term*>&own = guarded.arguments, &other = plain.arguments;
-    if (own.empty() || ++pairs_ > kMostPairs) return false;
-    if (is_divisor && guarded.text == "nullif" && own.size() == 2 && own[1]->kind == Term::Kind::kLiteral &&
-        own[1]->text == "0")
-      return guards(*own[0], plain);
-    if (own.size() != other.size() || (guarded.text != plain.text && guarded.text != "try_" + plain.text)) return false;
-    for (size_t i = 0; i < own.size(); ++i)
-      if (!guards(*own[i], *other[i], plain.text == "//" && i == 1)) return false;
-    return true;
-  }
-
- private:
-  size_t pairs_ = 0;
-};
 
 // Follows the rows of an edge through its operators, and gives each slot of the last program its term.
 class ProgramTerms {
@@ -170,7 +148,7 @@ std::optional<size_t> MeasureTerms::origin_of(size_t place, const MeasureTerms& 
   const Term& measure = *measures_[place];
   for (const bool is_exact : {true, false}) {
     const auto matches = [&](const Term* other) {
-      return is_exact ? other->hash == measure.hash : GuardSearch().guards(measure, *other);
+      return is_exact ? other->hash == measure.hash : only_adds_guards(measure, *other);
     };
     if (place < old.measures_.size() && matches(old.measures_[place])) return place;
     if (const auto found = std::ranges::find_if(old.measures_, matches); found != old.measures_.end())
@@ -181,7 +159,7 @@ std::optional<size_t> MeasureTerms::origin_of(size_t place, const MeasureTerms& 
 
 // Exact quantiles share their parts, so those cannot move.
 std::optional<KeptMeasures> MeasureTerms::kept_from(const MeasureTerms& old) const {
-  if (input_ == nullptr || old.input_ == nullptr || !GuardSearch().guards(*input_, *old.input_)) return std::nullopt;
+  if (input_ == nullptr || old.input_ == nullptr || !only_adds_guards(*input_, *old.input_)) return std::nullopt;
   KeptMeasures kept{{}, old.measures_.size()};
   for (size_t place = 0; place < measures_.size(); ++place) kept.origins.push_back(origin_of(place, old));
   if (!kept.is_complete() && kept.origins.size() > kept.old_count)  // All that follow the old ones then start empty.
@@ -197,7 +175,7 @@ bool only_gains_guards(const GroupEdges& edges, const Fingerprints& prints, cons
   const auto guards = [&](const GroupEdge* edge, const GroupEdge* old_edge) {
     if (edge->output->appended_errors != AppendedErrors::kKept || old_edge->from != 0) return false;
     ProgramTerms own(*edge, prints, &terms), old(*old_edge, old_prints, &terms);
-    return GuardSearch().guards(*own.selection(), *old.selection()) && GuardSearch().guards(*own.line(), *old.line());
+    return only_adds_guards(*own.selection(), *old.selection()) && only_adds_guards(*own.line(), *old.line());
   };
   return std::ranges::equal(edges, old_edges, guards);
 }

@@ -77,6 +77,9 @@ RefusedValues refused_by(const Term& call, size_t argument) {
 // Decides whether one term is another with guards added.
 class GuardFinder {
  public:
+  // A strict search accepts only the guards of only_adds_guards(), and no other spelling of a call.
+  explicit GuardFinder(bool is_strict) : is_strict_(is_strict) {}
+
   bool guards(const Term& guarded, const Term& plain, RefusedValues refused = {}) {
     // Both bound the work for any job. Terms that exceed them count as different.
     constexpr size_t kDeepest = 1000, kMostPairs = 1'000'000;
@@ -95,13 +98,17 @@ class GuardFinder {
   bool has_guarded_arguments(const Term& guarded, const Term& plain) {
     const std::vector<const Term*>&own = guarded.arguments, &other = plain.arguments;
     if (own.empty() || guarded.kind != plain.kind || own.size() != other.size()) return false;
-    const bool relaxes = plain.text == "constrain" && without_try(guarded.text) == "cast_to";
+    const bool relaxes = !is_strict_ && plain.text == "constrain" && without_try(guarded.text) == "cast_to";
     if (guarded.text != plain.text && without_try(guarded.text) != plain.text && !relaxes) return false;
-    const auto matches = [&](size_t i, size_t j) { return guards(*own[i], *other[j], refused_by(plain, j)); };
+    const auto matches = [&](size_t i, size_t j) {
+      return guards(*own[i], *other[j],
+                    is_strict_ ? RefusedValues{.zero = plain.text == "//" && j == 1} : refused_by(plain, j));
+    };
     // The precision of a decimal only decides which values are refused.
-    if (without_try(plain.text) == "cast_decimal" && own.size() == 3) return matches(0, 0) && matches(2, 2);
-    if (own.size() == 2 && calls_one_of(plain, {"+", "*", "=", "!=", "and", "or"}) && matches(0, 1) && matches(1, 0))
-      return true;
+    if (!is_strict_ && without_try(plain.text) == "cast_decimal" && own.size() == 3)
+      return matches(0, 0) && matches(2, 2);
+    const bool commutes = !is_strict_ && own.size() == 2 && calls_one_of(plain, {"+", "*", "=", "!=", "and", "or"});
+    if (commutes && matches(0, 1) && matches(1, 0)) return true;
     for (size_t i = 0; i < own.size(); ++i)
       if (!matches(i, i)) return false;
     return true;
@@ -114,6 +121,7 @@ class GuardFinder {
     const Term& first = *arguments[0];
     if (guarded.text == "nullif")
       return arguments.size() == 2 && refused.includes(*arguments[1]) && guards(first, plain, refused);
+    if (is_strict_) return false;
     // A default also replaces the nulls of rows that never failed.
     const auto acts_as_null = [&](const Term* value) {
       return (value->kind == Term::Kind::kLiteral && value->text == "null") ||
@@ -149,6 +157,7 @@ class GuardFinder {
     return false;
   }
 
+  const bool is_strict_;
   std::map<std::tuple<const Term*, const Term*, RefusedValues>, bool> known_;
   size_t depth_ = 0;
 };
@@ -186,9 +195,11 @@ const Term* Terms::make(Term::Kind kind, std::string text, std::vector<const Ter
 }
 
 bool is_same_measure(const Term& before, const Term& after) {
-  GuardFinder finder;
+  GuardFinder finder(false);
   return finder.guards(after, before) || finder.guards(before, after);
 }
+
+bool only_adds_guards(const Term& guarded, const Term& plain) { return GuardFinder(true).guards(guarded, plain); }
 
 std::string term_text(const Term& term) {
   std::string text;

@@ -37,6 +37,9 @@ constexpr const char* kWindowTimeCall = "window";
 // True if the terms are equal, or if one only guards the other against rows on which it fails, as nullif(DIVISOR, 0)
 // and try_cast do. State that was computed with one is then also right for the other.
 bool is_same_measure(const Term& before, const Term& after);
+// True if `guarded` is `plain` with no other guards than try_cast, and nullif(d, 0) for a divisor of //. It accepts
+// fewer than is_same_measure(), because a view must equal its query on all rows: in SQL, 1 / 0 is no error.
+bool only_adds_guards(const Term& guarded, const Term& plain);
 
 std::string term_text(const Term& term);  // For messages. A long term is cut.
 }  // namespace rs
