@@ -11,12 +11,13 @@
 #include "engine/source/input_slots.h"
 #include "engine/task/fold_work.h"
 #include "engine/task/line_limit.h"
+#include "lifecycle/carried_totals.h"
 #include "lifecycle/failed_lines.h"
 #include "lifecycle/fill_route.h"
 #include "lifecycle/fingerprint.h"
 #include "lifecycle/kept_measures.h"
 #include "lifecycle/past_rows.h"
-#include "operators/aggregate/stats/moved_measures.h"
+#include "lifecycle/served_fill.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/ends/views/views.h"
 #include "operators/weighted/join_paths.h"
@@ -24,6 +25,7 @@
 #include "operators/weighted/state.h"
 #include "operators/weighted/stored_results.h"
 #include "operators/weighted/table_rows.h"
+#include "operators/window/timed_state.h"
 
 namespace rs {
 namespace {
@@ -92,11 +94,18 @@ std::vector<bool> groups_with_origin(const std::vector<std::optional<uint32_t>>&
 }  // namespace
 
 struct FillSide {
-  FillSide(const Graph& plan, std::vector<bool> has_state, uint32_t first_new_slot)
-      : graph(plan), prints(graph), past(graph, std::move(has_state), first_new_slot) {}
+  explicit FillSide(const Graph& old)
+      : graph(old), prints(graph), past(graph, std::vector(graph.size(), true), slot_count(old)) {}
+  FillSide(const FillSetup& setup, const FillSide& old)
+      : graph(setup.after),
+        prints(graph),
+        served(ServedRows({old.graph, old.prints}, {graph, prints}, setup.origins, fills_from_views(setup.after))),
+        past(graph, groups_with_origin(setup.origins), slot_count(setup.before),
+             {&*served, groups_that_gain_expiry(old.graph, graph, setup.origins)}) {}
 
   const GroupGraph graph;
   const Fingerprints prints;
+  const std::optional<ServedRows> served;  // Only the new plan has it.
   const PastRows past;
   std::map<uint32_t, FillNode> nodes;
 };
@@ -107,8 +116,8 @@ class Fill::Steps {
       : setup_(std::move(setup)),
         spool_(setup_.scratch),
         circuits_(setup_.logs, setup_.writer, setup_.woken, &spool_),
-        old_(setup_.before, std::vector(group_starts(setup_.before).size(), true), slot_count(setup_.before)),
-        new_(setup_.after, groups_with_origin(setup_.origins), slot_count(setup_.before)),
+        old_(setup_.before),
+        new_(setup_, old_),
         awaits_input_(slot_count(setup_.after) > slot_count(setup_.before)) {
     steps_.emplace_back([this] { return read_last_epoch(); });
   }
@@ -122,7 +131,7 @@ class Fill::Steps {
     return io::Wake::Kind::kAgain;
   }
 
-  uint64_t rows_read() const { return rows_read_; }
+  uint64_t rows_read() const { return rows_read_ + served_.keys(); }
 
  private:
   struct OpenLog {
@@ -210,7 +219,8 @@ class Fill::Steps {
   void connect(FillSide* side, const GroupEdges& edges, FillNode* to, const OperatorSpecPtr& combiner = nullptr) {
     for (const GroupEdge* edge : edges) {
       const PastRows::Way way = side->past.way(*edge);
-      if (way == PastRows::Way::kNone) continue;
+      if (way == PastRows::Way::kServed) connect_served(*edge, to);
+      if (way == PastRows::Way::kNone || way == PastRows::Way::kServed) continue;
       const bool is_known = side == &old_ || (setup_.origins[edge->to] && edge->to != new_.graph.views());
       FillRoute::Options options{combiner ? combiner : edge->output->combine,
                                  side == &old_ || has_quarantine() ? 0 : edge->output->error_owner, is_known,
@@ -219,8 +229,28 @@ class Fill::Steps {
     }
   }
 
+  // These steps precede those of all nodes. A repair (E24) may have given the view rows of another query.
+  void connect_served(const GroupEdge& edge, FillNode* to) {
+    if (served_.empty()) {
+      load_views();
+      steps_.emplace_back([this]() -> StatusOr<bool> {
+        if (std::ranges::all_of(setup_.before.tasks, [](const TaskSpec& task) { return task.repairs.empty(); }))
+          return served_.step();
+        return make_error(ErrorId::kUpdateRefused, "an update that corrects a failed job cannot read its views",
+                          {{"next", "correct the failing stage first, and make the other changes in a second update"}});
+      });
+    }
+    served_.connect(*new_.served.value().route_of(edge), &to->input);
+  }
+
+  void load_views() {
+    if (!old_views_)
+      add_loading_step(old_.graph.views().value(), &old_views_.emplace(&served_, std::vector<uint64_t>()));
+  }
+
   void connect_filled(uint32_t group) {
-    if (fill_replaces_state(new_.graph.task(group))) return void(node_of(&new_, group, PastRows::Way::kTotals));
+    if (fill_replaces_state(new_.graph.task(group)) && setup_.origins[group])
+      return void(node_of(&new_, group, PastRows::Way::kTotals));
     FillNode& node = node_of(&new_, group, PastRows::Way::kComputed);
     if (weighted::gate_of(node.task) != nullptr)
       for (const uint32_t sink : new_.graph.sinks_of_gate(group)) connect_sink(sink, &node);
@@ -277,6 +307,11 @@ class Fill::Steps {
     if (node->way != PastRows::Way::kComputed) add_reading_step(stored_state(origin_of(side, group), node), node);
     if (node->way == PastRows::Way::kLines || node->way == PastRows::Way::kTotals) return;
     steps_.emplace_back([node] { return (node->work = node->make_work()) != nullptr; });
+    if (side->past.computes_totals(group))
+      steps_.emplace_back([node] {
+        node->work->state()->track_changes(true);
+        return true;
+      });
     if (node->replaces) add_replacing_steps(node);
     if (weighted::gate_of(node->task) != nullptr) add_input(weighted::hold_entry(awaits_input_), node);
     add_running_step(node);
@@ -357,15 +392,14 @@ class Fill::Steps {
     const StatsSpec* const old_spec = facts_of(old_.graph.task(origin).fold).aggregates;
     AggregateState* const old_state = stored_state(origin, node);
     AggregateState* const state = (node->work = node->make_work())->state();
-    steps_.emplace_back([kept, old_spec, old_state, state]() -> StatusOr<bool> {
+    steps_.emplace_back([this, kept, old_spec, old_state, state]() -> StatusOr<bool> {
       std::vector<std::string> payloads;  // A fold may spill the old state, so it must wait for the end of the step.
       RS_ASSIGN_OR_RETURN(is_done, old_state->snapshot_step(
                                        [&](KeyGroup, std::string_view payload) { payloads.emplace_back(payload); }));
       for (const std::string& payload : payloads) {
         if (KeptErrors::is_own(payload)) continue;
-        RS_ASSIGN_OR_RETURN(
-            moved, kept.keeps_places() ? payload : stats::with_moved_measures(*old_spec, kept.origins, payload));
-        RS_RETURN_IF_ERROR(state->fold(moved));
+        RS_ASSIGN_OR_RETURN(carried, carried_totals(kept, *old_spec, epoch_.progress.epoch_micros, payload));
+        RS_RETURN_IF_ERROR(state->fold(carried));
       }
       return is_done;
     });
@@ -393,7 +427,10 @@ class Fill::Steps {
     RS_RETURN_IF_ERROR(repair_failed_lines(repair, old->lines_of(0), &input, &spool_));
     for (Chunk& stored : input.chunks) {
       RS_ASSIGN_OR_RETURN(chunk, loaded(std::move(stored)));
-      RS_RETURN_IF_ERROR(state->fold(*chunk.payload));
+      std::vector<Chunk> chunks = {std::move(chunk)};
+      if (const int64_t now = epoch_.progress.epoch_micros; facts_of(new_.graph.task(group).fold).expiry_micros > 0)
+        RS_RETURN_IF_ERROR(window::stamp_chunks({now, now}, &chunks));
+      RS_RETURN_IF_ERROR(state->fold(*chunks[0].payload));
     }
     return Ok();
   }
@@ -466,7 +503,8 @@ class Fill::Steps {
       RS_ASSIGN_OR_RETURN(has_run, node->work->run(part, &wake));
       is_fed = !has_run;
       if (!has_run || part.partial || node->work->wants_another_part()) return false;
-      node->finish_routes(*errors_of(node->work->state()));
+      const RowErrors* const errors = errors_of(node->work->state());
+      node->finish_routes(errors != nullptr ? *errors : RowErrors());
       return true;
     });
   }
@@ -535,11 +573,10 @@ class Fill::Steps {
       const RepairedEdges repair{setup_.before, old_.graph.edges_of_view(old), new_.graph.edges_of_view(view),
                                  "the view " + views[view].name};
       if (old_.prints.of_edges(repair.old_edges) == new_.prints.of_edges(repair.edges)) continue;
-      if (repaired.empty())
-        add_loading_step(old_.graph.views().value(), &failed_in_views_.emplace(nullptr, std::vector<uint64_t>()));
+      load_views();
       repaired.push_back(view);
       steps_.emplace_back([=, this]() -> StatusOr<bool> {
-        RS_RETURN_IF_ERROR(repair_failed_lines(repair, failed_in_views_->lines_of(id), &node->input, &spool_));
+        RS_RETURN_IF_ERROR(repair_failed_lines(repair, old_views_->lines_of(id), &node->input, &spool_));
         return true;
       });
     }
@@ -581,7 +618,8 @@ class Fill::Steps {
   std::map<uint32_t, FillNode> kept_joins_;                       // By the new group.
   std::deque<OpenLog> written_;
   std::vector<uint32_t> replaced_sinks_, taken_back_sinks_;  // By GatedSink::id.
-  std::optional<KeptErrors> failed_in_views_;
+  ServedFill served_{&spool_};
+  std::optional<KeptErrors> old_views_;  // It has their failed lines, and passes their rows to served_.
   std::deque<FillStep> steps_;
   uint64_t rows_read_ = 0;
 };

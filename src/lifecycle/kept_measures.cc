@@ -117,13 +117,14 @@ bool KeptMeasures::is_complete() const { return std::ranges::count(origins, std:
 bool KeptMeasures::keeps_places() const {
   for (size_t place = 0; place < origins.size(); ++place)
     if (origins[place] != (place < old_count ? std::optional(place) : std::nullopt)) return false;
-  return origins.size() >= old_count;
+  return origins.size() >= old_count && !gains_expiry && !loses_expiry;
 }
 
 // With several edges, as after a union, each term has one argument for each of them.
 MeasureTerms::MeasureTerms(const GroupGraph& graph, const Fingerprints& prints, uint32_t group) {
   const VerbFacts facts = facts_of(graph.task(group).fold);
-  if (facts.aggregates == nullptr || facts.timing != nullptr || !graph.task(group).emit_changes) return;
+  expires_ = facts.expiry_micros > 0;
+  if (facts.aggregates == nullptr || (facts.timing != nullptr && !expires_) || !graph.task(group).emit_changes) return;
   has_exact_quantile_ = facts.aggregates->has_exact_quantile();
   std::vector<const Term*> inputs;
   std::vector<std::vector<const Term*>> measures(facts.aggregates->aggregations.size());
@@ -160,7 +161,8 @@ std::optional<size_t> MeasureTerms::origin_of(size_t place, const MeasureTerms& 
 // Exact quantiles share their parts, so those cannot move.
 std::optional<KeptMeasures> MeasureTerms::kept_from(const MeasureTerms& old) const {
   if (input_ == nullptr || old.input_ == nullptr || !only_adds_guards(*input_, *old.input_)) return std::nullopt;
-  KeptMeasures kept{{}, old.measures_.size()};
+  if (expires_ && old.expires_) return std::nullopt;
+  KeptMeasures kept{{}, old.measures_.size(), expires_, old.expires_};
   for (size_t place = 0; place < measures_.size(); ++place) kept.origins.push_back(origin_of(place, old));
   if (!kept.is_complete() && kept.origins.size() > kept.old_count)  // All that follow the old ones then start empty.
     std::fill(kept.origins.begin() + static_cast<std::ptrdiff_t>(kept.old_count), kept.origins.end(), std::nullopt);

@@ -1,5 +1,6 @@
 // Finds the measures that `stats` on appended rows can take from the state of an earlier version, when an update drops,
-// reorders, guards or adds some (docs/internals/design/updates.md#jobs-with-weights-or-views). Pure.
+// reorders, guards or adds some, or sets or removes its time to live
+// (docs/internals/design/updates.md#jobs-with-weights-or-views). Pure.
 #pragma once
 
 #include <cstddef>
@@ -15,6 +16,7 @@ namespace rs {
 struct KeptMeasures {
   std::vector<std::optional<size_t>> origins;  // For each new measure, the old one whose state it takes.
   size_t old_count = 0;
+  bool gains_expiry = false, loses_expiry = false;  // Only one of the two has a time to live.
 
   bool is_complete() const;   // No measure is new.
   bool keeps_places() const;  // The new state can fold the payloads of the old one as they are.
@@ -26,14 +28,14 @@ class MeasureTerms {
   MeasureTerms(const GroupGraph& graph, const Fingerprints& prints, uint32_t group);
 
   // Returns nothing unless both groups are such a `stats` of the same rows and keys, and this one either has no new
-  // measure, or has all old ones in their places.
+  // measure, or has all old ones in their places. At most one of them may have a time to live.
   std::optional<KeptMeasures> kept_from(const MeasureTerms& old) const;
 
  private:
   std::optional<size_t> origin_of(size_t place, const MeasureTerms& old) const;
 
   Terms terms_;
-  bool has_exact_quantile_ = false;
+  bool has_exact_quantile_ = false, expires_ = false;
   const Term* input_ = nullptr;  // The rows and their keys. It is null for any other group.
   std::vector<const Term*> measures_;
 };

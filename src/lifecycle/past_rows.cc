@@ -1,6 +1,10 @@
 #include "lifecycle/past_rows.h"
 
+#include <utility>
+
 #include "engine/source/input_slots.h"
+#include "lifecycle/served_rows.h"
+#include "operators/ends/gate/gate.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/stored_results.h"
 
@@ -14,15 +18,36 @@ void PastRows::Gap::add(const Gap& other) {
 }
 
 PastRows::PastRows(const GroupGraph& graph, std::vector<bool> has_state, uint32_t first_new_slot)
-    : graph_(graph), has_state_(std::move(has_state)), first_new_slot_(first_new_slot), slots_(graph.size()) {
+    : PastRows(graph, std::move(has_state), first_new_slot, {}) {}
+
+PastRows::PastRows(const GroupGraph& graph, std::vector<bool> has_state, uint32_t first_new_slot, Inherited inherited)
+    : graph_(graph),
+      has_state_(std::move(has_state)),
+      first_new_slot_(first_new_slot),
+      inherited_(std::move(inherited)),
+      slots_(graph.size()) {
+  const std::optional<uint32_t> views = graph.views();
   for (uint32_t group = 0; group < graph.size(); ++group) {
     const GroupEdges edges = graph.edges_into(group);
     for (const GroupEdge* edge : edges) {
       if (edge->from == 0) slots_[group].insert(slot_of(*edge));
       slots_[group].insert(slots_[edge->from].begin(), slots_[edge->from].end());
     }
-    gaps_.push_back(gap(edges));
+    gaps_.push_back(group == views ? Gap() : gap(edges));  // Nothing is computed from what that task emits.
+    if (has_rows_for_totals(group)) computed_totals_.insert(group);
   }
+}
+
+// The current rows of a sender with weights are not all those that it has sent.
+bool PastRows::has_rows_for_totals(uint32_t group) const {
+  if (inherited_.served == nullptr || has_state_[group] || !gaps_[group].slots.empty()) return false;
+  bool has_rows = false;
+  for (const GroupEdge* edge : graph_.edges_into(group)) {
+    const Way how = way(*edge);
+    if (how != Way::kNone && how != Way::kServed && !computes_totals(edge->from)) return false;
+    has_rows |= how != Way::kNone;
+  }
+  return has_rows && inherited_.served->can_compute_totals(group);
 }
 
 uint32_t PastRows::slot_of(const GroupEdge& edge) const { return slot_of_input(graph_.graph(), edge.output->input); }
@@ -35,14 +60,24 @@ PastRows::Way PastRows::way(const GroupEdge& edge) const {
     return stored == StoredResult::kLines ? Way::kLines : stored == StoredResult::kInput ? Way::kInput : Way::kComputed;
   }
   if (sender.kind == TaskKind::kTransparent && graph_.has_weights(edge)) return Way::kComputed;
+  if (computes_totals(edge.from)) return Way::kComputed;
+  // A new converter could not tell when the keys of a kept state expire, unless their time to live begins now.
   const VerbFacts facts = facts_of(sender.fold);
-  const bool has_totals = has_state_[edge.from] && facts.aggregates != nullptr && facts.timing == nullptr &&
-                          sender.emit_changes && facts_of(receiver.fold).takes_upserts;
-  return has_totals ? Way::kTotals : Way::kNone;
+  if (has_state_[edge.from] && facts.aggregates != nullptr && sender.emit_changes &&
+      facts_of(receiver.fold).takes_upserts &&
+      (facts.timing == nullptr || inherited_.gaining_expiry.contains(edge.from)))
+    return Way::kTotals;
+  // A served row may be spelled otherwise than the one in a kept state, whose deletions would then match nothing (R3).
+  const bool has_other_rows =
+      has_state_[edge.to] && edge.to != graph_.views() && weighted::gate_of(receiver) == nullptr;
+  const bool is_served =
+      inherited_.served != nullptr && !has_other_rows && inherited_.served->route_of(edge) != nullptr;
+  return is_served ? Way::kServed : Way::kNone;
 }
 
 PastRows::Gap PastRows::gap(const GroupEdge& edge) const {
   const Way how = way(edge);
+  if (how == Way::kServed && edge.from == 0) return {};
   const std::vector<uint32_t>& missed = graph_.task(edge.from).missed_slots;
   if (how != Way::kNone && how != Way::kComputed) return {.missed = {missed.begin(), missed.end()}};
   Gap found = gaps_.at(edge.from);

@@ -10,6 +10,8 @@
 
 namespace rs {
 
+class ServedRows;
+
 class PastRows {
  public:
   enum class Way : uint8_t {
@@ -18,6 +20,7 @@ class PastRows {
     kInput,
     kTotals,    // They are the results of `stats` on appended rows, which replace each other.
     kComputed,  // The sender's operator computes them from the past rows of its own edges.
+    kServed,    // A view holds them (served_rows.h).
   };
   struct Gap {
     std::set<uint32_t> slots = {};   // Of the inputs whose past rows are needed, but not kept.
@@ -26,12 +29,20 @@ class PastRows {
     std::set<uint32_t> missed = {};  // Of the inputs whose past rows some of the kept states have never seen.
     void add(const Gap& other);
   };
+  // What a new plan can take from the old one, beside the states that it continues as they are.
+  struct Inherited {
+    const ServedRows* served = nullptr;  // It must outlive this.
+    std::set<uint32_t> gaining_expiry;   // See carried_totals.h.
+  };
 
   // `has_state` says for each group whether its state is known. Inputs from `first_new_slot` on have no past.
   PastRows(const GroupGraph& graph, std::vector<bool> has_state, uint32_t first_new_slot);
+  PastRows(const GroupGraph& graph, std::vector<bool> has_state, uint32_t first_new_slot, Inherited inherited);
 
   Way way(const GroupEdge& edge) const;
   Gap gap(const GroupEdges& edges) const;
+  // True for a new `stats` or DISTINCT on appended rows whose past rows are all served, or computed from those.
+  bool computes_totals(uint32_t group) const { return computed_totals_.contains(group); }
   const std::set<uint32_t>& slots_before(uint32_t group) const {
     return slots_[group];
   }  // Of all inputs that reach it.
@@ -39,10 +50,13 @@ class PastRows {
  private:
   uint32_t slot_of(const GroupEdge& edge) const;
   Gap gap(const GroupEdge& edge) const;
+  bool has_rows_for_totals(uint32_t group) const;
 
   const GroupGraph& graph_;
   const std::vector<bool> has_state_;
   const uint32_t first_new_slot_;
+  const Inherited inherited_;
+  std::set<uint32_t> computed_totals_;
   std::vector<std::set<uint32_t>> slots_;  // By group.
   std::vector<Gap> gaps_;                  // By group: those of its edges together.
 };

@@ -14,12 +14,14 @@
 #include "connectors/table_shape.h"
 #include "engine/framed/operator_work.h"
 #include "engine/source/input_slots.h"
+#include "lifecycle/carried_totals.h"
 #include "lifecycle/continued_gates.h"
 #include "lifecycle/fingerprint.h"
 #include "lifecycle/kept_measures.h"
 #include "lifecycle/lost_history.h"
 #include "lifecycle/past_rows.h"
 #include "lifecycle/renamed_views.h"
+#include "lifecycle/served_rows.h"
 #include "lifecycle/sink_change.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/ends/rows/rows.h"
@@ -76,9 +78,9 @@ JobChange with_filled_joins(const Graph& before, const Graph& after, JobChange c
   return change;
 }
 
-void set_views(std::vector<views::Definition> views, Graph* graph) {
+void set_views(std::vector<views::Definition> views, Graph* graph, bool fills_from_views = false) {
   if (const std::optional<TaskId> task = views_task(*graph))
-    graph->tasks[task->value].fold = views_verb(std::move(views));
+    graph->tasks[task->value].fold = views_verb(std::move(views), fills_from_views);
 }
 
 std::string name_of_slot(const ComparedJob& job, uint32_t slot) {
@@ -132,11 +134,6 @@ std::vector<std::set<std::string>> readers_of_groups(const GroupGraph& graph,
   return readers;
 }
 
-// A view of the first start has the id of its name. An update gives an even id to a view that lacks no earlier rows.
-bool began_with_all_rows(const views::Definition& view) {
-  return view.id % 2 == 0 || view.id == (hash64(view.name) | 1);
-}
-
 // One attempt, with the slots that the new graph has.
 class Rebuild {
  public:
@@ -157,6 +154,8 @@ class Rebuild {
     change_ = change;
     change->groups.assign(new_.size(), std::nullopt);
     change->groups[0] = 0;
+    served_.emplace(ServedRows::Plan{old_, old_prints_}, ServedRows::Plan{new_, prints_}, change->groups,
+                    options_.history == History::kAsk);
     RS_RETURN_IF_ERROR(match_sinks(job_, {identity_, after_}, change));
     for (uint32_t group = 1; group < new_.size(); ++group) match_state(group);
     for (uint32_t group = 1; group < new_.size(); ++group) match_converter(group);
@@ -165,7 +164,8 @@ class Rebuild {
     continue_missed_slots(old_, new_, change->groups, &after_);
     std::vector<bool> has_state;
     for (const std::optional<uint32_t> origin : change->groups) has_state.push_back(origin.has_value());
-    past_.emplace(new_, std::move(has_state), slot_count(job_.graph));
+    past_.emplace(new_, std::move(has_state), slot_count(job_.graph),
+                  PastRows::Inherited{&*served_, groups_that_gain_expiry(old_, new_, change->groups)});
     plan_views();
     for (uint32_t group = 1; group < new_.size(); ++group)
       if (is_result_sink(new_.task(group))) RS_RETURN_IF_ERROR(plan_sink(group));
@@ -175,7 +175,10 @@ class Rebuild {
     for (const auto& [group, measures] : changed_measures_) {
       if (!measures.keeps_places() || (measures.is_complete() && after_.isolates_failures)) filled_.insert(group);
       if (!measures.is_complete()) plan_added_aggregates(group);
+      if (measures.loses_expiry) plan_lost_expiry(group);
     }
+    for (const std::string& view : read_views_) change->lines.push_back("read the rows of the view " + view);
+    if (!read_views_.empty()) set_views(views_of(after_), &after_, true);
     change->filled.assign(filled_.begin(), filled_.end());
     for (const auto& [group, slots] : missed_) add_missed_slots(slots, new_.tasks(group), &after_);
     return Ok();
@@ -289,20 +292,21 @@ class Rebuild {
       best_rank = std::max(best_rank, rank);
     }
     const bool is_complete = same && (best_rank > 0 || old_.task(*same).missed_slots.empty());
-    if (fill_replaces_state(task) && !(same && has_all_readers(group, *same))) match_measures(group, !is_complete);
+    if (fill_replaces_state(task) && !(same && has_all_readers(group, *same)))
+      match_measures(group, !is_complete && !served_->has_all_rows_for_totals(group));
   }
 
   // A result keeps the measures of its own state. A sink may also add some to the state of another one.
-  void match_measures(uint32_t group, bool may_add) {
+  void match_measures(uint32_t group, bool may_lack_rows) {
     const MeasureTerms terms(new_, prints_, group);
     for (uint32_t old = 1; old < old_.size(); ++old) {
       if (old_prints_.of_group(old) == prints_.of_group(group) ||
           (!shares_reader(group, old) && !view_after(group).empty()))
         continue;
       const std::optional<KeptMeasures> kept = terms.kept_from(MeasureTerms(old_, old_prints_, old));
-      if (!kept ||
-          !(kept->is_complete() ? has_all_readers(group, old) : may_add && options_.history != History::kReplay))
-        continue;
+      if (!kept || (kept->is_complete() && !has_all_readers(group, old))) continue;
+      const bool lacks_rows = !kept->is_complete() || kept->loses_expiry;
+      if (lacks_rows && (!may_lack_rows || options_.history == History::kReplay)) continue;
       change_->groups[group] = old;
       changed_measures_[group] = *kept;
       if (has_all_readers(group, old)) return;
@@ -316,6 +320,13 @@ class Rebuild {
     change_->warnings.push_back(
         absl::StrCat("`", new_.task(group).stages.at(0),
                      "` keeps its state, so its added aggregates have only the rows from now on; ", kReplayAdvice));
+  }
+
+  void plan_lost_expiry(uint32_t group) {
+    missed_[group] = old_slots_before(group);
+    change_->warnings.push_back(absl::StrCat("`", new_.task(group).stages.at(0),
+                                             "` keeps its totals, which lack the rows that have expired; ",
+                                             kReplayAdvice));
   }
 
   // The state of a converter is what its sink has got, so it cannot continue that of another sink.
@@ -352,7 +363,8 @@ class Rebuild {
   void note_reads(const GroupEdges& edges) {
     for (const GroupEdge* edge : edges) {
       const PastRows::Way way = past_->way(*edge);
-      if (way == PastRows::Way::kNone || !seen_.insert(edge->from).second) continue;
+      if (way == PastRows::Way::kServed) read_views_.insert(served_->route_of(*edge)->view.name);
+      if (way == PastRows::Way::kNone || way == PastRows::Way::kServed || !seen_.insert(edge->from).second) continue;
       GroupEdges earlier = new_.edges_into(edge->from);
       if (way != PastRows::Way::kComputed) {
         const uint32_t unstored =
@@ -480,7 +492,8 @@ class Rebuild {
   void plan_state(uint32_t group) {
     const TaskSpec& task = new_.task(group);
     if (change_->groups[group]) return;
-    const bool is_filled = weighted::takes_weights(task) || weighted::enriches_from_table(task);
+    const bool is_filled =
+        weighted::takes_weights(task) || weighted::enriches_from_table(task) || past_->computes_totals(group);
     if (is_filled) filled_.insert(group);
     if (!keeps_state(new_, group)) return;
     const std::string name = task.stages.empty() ? "a table" : "`" + task.stages[0] + "`";
@@ -500,7 +513,9 @@ class Rebuild {
   const std::vector<std::set<std::string>> old_readers_, readers_;
   std::map<std::string, ChangedResult> changed_;  // By name.
   JobChange* change_ = nullptr;
+  std::optional<ServedRows> served_;
   std::optional<PastRows> past_;
+  std::set<std::string> read_views_;  // The old views whose rows the fill reads.
   std::set<uint32_t> filled_, seen_;
   std::map<uint32_t, KeptMeasures> changed_measures_;  // Of the groups that keep a state with other measures.
   std::map<uint32_t, std::set<uint32_t>> missed_;      // By group.

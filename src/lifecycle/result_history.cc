@@ -54,9 +54,13 @@ ResultHistory trace_result(const GroupGraph& graph, const GroupEdges& edges, con
     history.missed.insert(task.missed_slots.begin(), task.missed_slots.end());
     history.needs_versions |= awaits_table(task);
     const VerbFacts facts = facts_of(task.fold);
-    if (facts.expiry_micros > 0) history.ttl_micros = std::min(history.ttl_micros, facts.expiry_micros);
-    if (facts.unrepeatable != nullptr) history.unrepeatable = facts.unrepeatable;
     const GroupEdges earlier = graph.edges_into(edge.from);
+    // A converter only follows the expiry of the aggregate before it, whose state lacks the same keys.
+    const bool follows_kept_totals = facts.takes_upserts && kept.contains(earlier.at(0)->from) &&
+                                     facts_of(graph.task(earlier[0]->from).fold).expiry_micros > 0;
+    if (facts.expiry_micros > 0 && !follows_kept_totals)
+      history.ttl_micros = std::min(history.ttl_micros, facts.expiry_micros);
+    if (facts.unrepeatable != nullptr) history.unrepeatable = facts.unrepeatable;
     open.insert(open.end(), earlier.begin(), earlier.end());
   }
   return history;

@@ -27,10 +27,12 @@ struct KeptViews {
   static constexpr OperatorTraits kTraits = {
       .stateful = true, .keys = KeyEffect::kDrops, .one_task = "the task of the views", .awaits_input = true};
   std::vector<views::Definition> views;
+  bool fills_from_views = false;
 };
 template <class Fields>
 void fields_of(KeptViews& kept, Fields& f) {
   f(kept.views);
+  f.tail(kept, &KeptViews::fills_from_views);
 }
 
 // The first byte of the body of an entry. All entries have the empty key.
@@ -438,9 +440,34 @@ class ViewsVerb final : public VerbOf<KeptViews> {
     return std::make_unique<ViewsOperator>(options(), context);
   }
 };
+
+const KeptViews* kept_views_of(const Graph& graph) {
+  const std::optional<TaskId> task = views_task(graph);
+  const OperatorSpec* const fold = task ? graph.tasks[task->value].fold.get() : nullptr;
+  return fold != nullptr ? options_of<KeptViews>(*fold) : nullptr;
+}
+
+Status read_changes(std::string_view body, const std::function<void(uint64_t, std::string_view)>& take) {
+  RS_ASSIGN_OR_RETURN(update, views::read_update(body));
+  bool is_valid = true;
+  for_each_line(update.lines, [&](std::string_view line) {
+    size_t view = SIZE_MAX;
+    const char* const space = std::from_chars(line.begin(), line.end(), view).ptr;
+    is_valid &= view < update.ids.size() && space != line.end();
+    if (is_valid) take(update.ids[view], {space + 1, line.end()});
+  });
+  return is_valid ? Ok() : aggregate::malformed_payload();
+}
 }  // namespace
 
-VerbPtr views_verb(std::vector<views::Definition> views) { return make_verb<ViewsVerb>({std::move(views)}); }
+VerbPtr views_verb(std::vector<views::Definition> views, bool fills_from_views) {
+  return make_verb<ViewsVerb>({std::move(views), fills_from_views});
+}
+
+bool fills_from_views(const Graph& graph) {
+  const KeptViews* const kept = kept_views_of(graph);
+  return kept != nullptr && kept->fills_from_views;
+}
 
 std::string view_change_entry(ViewSwap swap) { return entry_of(kChangeEntry, std::string(1, static_cast<char>(swap))); }
 
@@ -454,10 +481,26 @@ std::string view_errors_entry(const views::Definition& view, uint64_t epoch, con
   return entry_of_numbers(kErrorsEntry, view.id, epoch, errors.encode());
 }
 
+Status read_view_entries(std::string_view payload, const std::function<void(uint64_t, std::string_view)>& take_change,
+                         const std::function<void(uint64_t, RowErrors)>& take_errors) {
+  for (ByteReader in(payload); !in.done();) {
+    in.string();
+    const std::string_view body = in.string();
+    if (body.empty()) return aggregate::malformed_payload();
+    if (body[0] == kUpdateEntry) RS_RETURN_IF_ERROR(read_changes(body.substr(1), take_change));
+    if (body[0] != kErrorsEntry) continue;
+    ByteReader entry(body.substr(1));
+    const auto id = entry.fixed<uint64_t>();
+    entry.fixed<uint64_t>();  // The epoch.
+    if (!entry.ok()) return aggregate::malformed_payload();
+    RS_ASSIGN_OR_RETURN(errors, RowErrors::decode(entry.raw(entry.remaining())));
+    take_errors(id, std::move(errors));
+  }
+  return Ok();
+}
+
 std::vector<views::Definition> views_of(const Graph& graph) {
-  const std::optional<TaskId> task = views_task(graph);
-  const OperatorSpec* const fold = task ? graph.tasks[task->value].fold.get() : nullptr;
-  const KeptViews* const kept = fold != nullptr ? options_of<KeptViews>(*fold) : nullptr;
+  const KeptViews* const kept = kept_views_of(graph);
   return kept != nullptr ? kept->views : std::vector<views::Definition>();
 }
 

@@ -1,6 +1,8 @@
 // The operator that keeps all views of a job (design.md V1 to V3). Nobody types it: the planner puts it before the
 // view: sinks. Its lines are those of views::Update, and it emits none.
 #pragma once
+#include <functional>
+#include <string_view>
 #include <vector>
 
 #include "engine/errors/row_errors.h"
@@ -9,7 +11,9 @@
 #include "views/definition.h"
 
 namespace rs {
-VerbPtr views_verb(std::vector<views::Definition> views);
+// With `fills_from_views`, the fill that leads to this plan reads rows of the previous plan's views (V5).
+VerbPtr views_verb(std::vector<views::Definition> views, bool fills_from_views = false);
+bool fills_from_views(const Graph& graph);
 std::vector<views::Definition> views_of(const Graph& graph);  // It is empty for a job without views.
 
 // A fill (V5) writes these entries of the operator's log: the first once, and then the rows and errors of the new
@@ -22,4 +26,9 @@ enum class ViewSwap : char {
 std::string view_change_entry(ViewSwap swap);
 std::string view_fill_entry(const std::vector<views::Definition>& views, std::string_view lines);
 std::string view_errors_entry(const views::Definition& view, uint64_t epoch, const RowErrors& errors);
+
+// Reads a payload of that log. Both functions get the id of a view. The first gets each change as a weight, a space and
+// a row, and the second all errors that the view has from then on. Errors: kStateDamaged.
+Status read_view_entries(std::string_view payload, const std::function<void(uint64_t, std::string_view)>& take_change,
+                         const std::function<void(uint64_t, RowErrors)>& take_errors);
 }  // namespace rs
