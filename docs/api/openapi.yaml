@@ -1194,6 +1194,7 @@ components:
         max_line_bytes: { type: integer, minimum: 0, maximum: 16777216, description: "maximum line length; 0 means 1 MiB" }
         memory_bytes: { type: integer, minimum: 0, description: "memory limit for each task process, beyond which its state spills to disk; 0 means half of the machine's memory" }
         latency_ms: { type: integer, minimum: 0, maximum: 60000, description: "how long a live job may collect input before it commits; 0 means the default" }
+        backlog_bytes: { type: integer, minimum: 0, description: "in a job with views, how much may wait for each sink before the input waits; 0 means the default" }
         batch_timeout_ms: { type: integer, minimum: 0, description: "time limit per batch; with 0, a program is killed after 10 minutes without using CPU time" }
         program_memory_bytes: { type: integer, minimum: 0, description: "memory limit for a program and its children; 0 means half of the machine's memory" }
         program_processes: { type: integer, minimum: 0, description: "limit on a program's processes and threads; 0 means 4096" }
@@ -1351,6 +1352,8 @@ components:
         warnings: { type: array, items: { type: string }, description: "only in the response to a request that changes the job: for example, that an identical job is running" }
         changes: { type: array, items: { type: string }, description: "only in the response to an update: what it changes" }
         changes_views: { type: boolean, description: "only in the response to an update: present if it changes the served views" }
+        reads_history: { type: boolean, description: "only in the response to an update: present if new results read the earlier rows of a log" }
+        notices: { type: array, items: { type: string }, description: "only in the response to an update: how far back each backfill reaches" }
         failed_update: { type: string, description: "why the last update was given up, if it was" }
         facts:
           type: object

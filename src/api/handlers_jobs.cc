@@ -194,6 +194,8 @@ StatusOr<ApiReply> post_update(const ApiRequest& request, const NodeService& nod
                  Json json = outcome_json(answer);
                  json["changes"] = answer.changes;
                  if (answer.changes_views) json["changes_views"] = true;
+                 if (answer.reads_history) json["reads_history"] = true;
+                 if (!answer.notices.empty()) json["notices"] = answer.notices;
                  return json_reply(json);
                });
 }

@@ -29,7 +29,8 @@ std::vector<std::string_view> fields_of(Kind kind) {
                                           "program_memory_bytes",
                                           "program_processes",
                                           "memory_bytes",
-                                          "latency_ms"};
+                                          "latency_ms",
+                                          "backlog_bytes"};
   if (kind != Kind::kResume)
     fields.insert(fields.end(), {"text", "typed", "classic", "exactly_once", "emit_changes", "rate", "compresses",
                                  "query", "definition", "typed_definition"});
@@ -132,7 +133,8 @@ Status read_scalars(const Json& body, JobRequest* job) {
         std::pair("program_memory_bytes", &job->program_memory_bytes),
         std::pair("program_processes", &job->program_processes), std::pair("keep_state_ms", &job->keep_state_ms),
         std::pair("memory_bytes", &job->memory_bytes), std::pair("latency_ms", &job->latency_ms),
-        std::pair("snapshot_every_ms", &job->snapshots.every_ms), std::pair("snapshot_keep", &job->snapshots.keep)}) {
+        std::pair("backlog_bytes", &job->backlog_bytes), std::pair("snapshot_every_ms", &job->snapshots.every_ms),
+        std::pair("snapshot_keep", &job->snapshots.keep)}) {
     if (body.contains(name) && !body[name].is_number_unsigned())
       return bad_field(name, "a non-negative integer (0 for the default)");
     *value = body.value(name, uint64_t{0});

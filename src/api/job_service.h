@@ -50,8 +50,9 @@ struct JobRequest {
   std::vector<JobProgram> programs;
   bool quarantine = false;  // Bad lines are kept aside, and the job goes on.
   uint64_t max_line_bytes = 0, batch_timeout_ms = 0, program_memory_bytes = 0, program_processes = 0;  // 0: the default
-  uint64_t latency_ms = 0;    // See Graph. 0: the default
-  uint64_t memory_bytes = 0;  // The limit for each task process. 0: the default
+  uint64_t latency_ms = 0;     // See Graph. 0: the default
+  uint64_t backlog_bytes = 0;  // The same.
+  uint64_t memory_bytes = 0;   // The limit for each task process. 0: the default
   std::vector<UploadedFile> files;
   std::string requirements;                              // The content of a pip requirements file.
   std::vector<std::pair<std::string, std::string>> env;  // The values are secrets: they are never shown or logged.
@@ -189,13 +190,14 @@ struct JobAnswer {
   std::vector<JobTask> tasks;
   // What a submission did: "started", "attached", "resumed" or "finished" (the named job had already finished).
   std::string outcome;
-  std::vector<std::string> changes;        // What an update changes, one line each.
-  std::vector<std::string> warnings;       // For example, that an identical job is already running.
-  std::optional<JobMetrics> metrics = {};  // Of kMetrics, if the leader has any.
-  std::optional<JobTaskLogs> logs = {};    // Of kTaskLogs.
-  std::optional<uint64_t> committed = {};  // Of kTaskLogs: the last epoch that all tasks and outputs have.
-  std::vector<uint64_t> state_keys = {};   // For each task, if the leader was asked for them.
-  bool changes_views = false;              // Of kUpdate.
+  std::vector<std::string> changes;                   // What an update changes, one line each.
+  std::vector<std::string> warnings;                  // For example, that an identical job is already running.
+  std::optional<JobMetrics> metrics = {};             // Of kMetrics, if the leader has any.
+  std::optional<JobTaskLogs> logs = {};               // Of kTaskLogs.
+  std::optional<uint64_t> committed = {};             // Of kTaskLogs: the last epoch that all tasks and outputs have.
+  std::vector<uint64_t> state_keys = {};              // For each task, if the leader was asked for them.
+  bool changes_views = false, reads_history = false;  // Of kUpdate, as in JobChange.
+  std::vector<std::string> notices = {};
 };
 
 class JobOperation {

@@ -63,6 +63,7 @@ has finished. The name works wherever an id does.
   --max-line SIZE        maximum line length (default: 1MiB; at most 16MiB)
   --latency TIME         how long a live job may collect input before it commits
                          (1ms to 1m). A longer time costs less CPU and disk
+  --backlog SIZE         with views, how much may wait for a sink (256MiB)
   --memory SIZE          limit for each task process, beyond which its state
                          spills to the node's disk (default: half of the
                          machine's memory)

@@ -21,6 +21,7 @@ Programs, files, variables and limits stay as they are, except for those given:
   --retry-for TIME|forever
                          how long to retry a failing task
   --latency TIME         how long the job may collect input before it commits
+  --backlog SIZE         with views, how much may wait for a sink
   --memory SIZE          limit for each task process
   --max-line SIZE, --batch-timeout TIME, --program-memory SIZE,
   --program-processes N  limits (rainstorm help dlq)

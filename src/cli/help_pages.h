@@ -61,6 +61,8 @@ failure, the same command resumes where the job stopped.
   --grace TIME      time allowed for stopping after Ctrl-C (default: 10s)
   --latency TIME    how long a live job may collect input before it commits
                     (1ms to 1m). A longer time costs less CPU and disk
+  --backlog SIZE    in a job with views, how much may wait for each slow or dead
+                    sink before the input waits too (default: 256MiB)
   --memory SIZE     limit for the whole process, such as 500MiB. Aggregates,
                     windows, joins, dedup and operators spill to disk to stay
                     within it, and so does sort, but not on lines with a state

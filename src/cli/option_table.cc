@@ -42,6 +42,7 @@ constexpr OptionRow kOptionTable[] = {
     {"--grace", kValue, &Typed::grace, "run", ""},
     {"--memory", kValue, &Typed::memory, "run", kStartCommands},
     {"--latency", kValue, &Typed::latency, "run", kStartCommands},
+    {"--backlog", kValue, &Typed::backlog, "run", kStartCommands},
     {"--temp-dir", kValue, &Typed::temp_folder, "run", ""},
     {"--max-line", kValue, &Typed::max_line, "run", kStartCommands},
     {"--batch-timeout", kValue, &Typed::batch_timeout, "run", kProgramCommands},

@@ -43,10 +43,10 @@ constexpr std::array<std::string_view, 19> kJobCommands = {
 constexpr std::array<std::string_view, 3> kLaterCommands = {"init", "demo", "op"};
 
 // These options of `run` belong to a job rather than to one start of it, so a job file may hold them.
-constexpr std::array<std::string_view, 16> kJobOptions = {
+constexpr std::array<std::string_view, 17> kJobOptions = {
     "state",     "rate",     "emit",          "stdin",         "on-error",       "grace",
     "memory",    "temp-dir", "max-line",      "batch-timeout", "program-memory", "program-processes",
-    "retry-for", "no-chain", "at-least-once", "latency"};
+    "retry-for", "no-chain", "at-least-once", "latency",       "backlog"};
 
 Status usage(std::string_view message, std::string_view next) {
   return make_error(ErrorId::kUsage, message, {{"next", std::string(next)}});
@@ -122,6 +122,7 @@ Status read_values(const CommandOptions& raw, const Console& console, RunOptions
   }
   run->memory_bytes = policy.memory_bytes;
   run->latency_ms = policy.latency_ms;
+  run->backlog_bytes = policy.backlog_bytes;
   run->temp_folder = raw.temp_folder.empty() ? console.environment("TMPDIR").value_or("") : raw.temp_folder;
   if (raw.state.empty()) return Ok();
   RS_ASSIGN_OR_RETURN(folder, state_folder(console, raw.state));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "connectors/backfill_source.h"
 #include "connectors/empty_source.h"
 #include "connectors/external/resolve.h"
 #include "connectors/external/source_ends.h"
@@ -37,7 +38,10 @@ std::vector<std::pair<ExternalEnd, SinkContent>> tables_committed_by(const Graph
 }  // namespace
 
 std::unique_ptr<Source> JobConnectors::open_source(const SourceContext& context) {
-  const auto open = [this](const SourceContext& input) { return open_input(input); };
+  const auto open = [this](const SourceContext& input) -> std::unique_ptr<Source> {
+    if (backfill_of_input(input) == nullptr) return open_input(input);
+    return std::make_unique<BackfillSource>(input, std::bind_front(&JobConnectors::open_input, this));
+  };
   std::unique_ptr<Source> source = graph_.inputs() > 1 ? std::make_unique<JoinedSource>(context, open) : open(context);
   if (!reports_to_streams(graph_, source->traits()) || context.task != TaskId(0)) return source;
   for (const TaskSpec& task : graph_.tasks) {
@@ -112,8 +116,9 @@ ExternalSinkContext JobConnectors::external_context(TaskId task, Incarnation sel
   context.content = content_of(spec, context.end);
   context.other_tables = tables_committed_by(graph_, task);
   context.layout = cluster_.layout;
-  context.task = cluster_.one_writer ? 0 : task.value;
-  context.writer = writer_name(context.end.job, cluster_.one_writer ? 0 : context.layout, context.task);
+  const bool has_one_writer = cluster_.one_writer || spec.keeps_backlog;  // A backlog outlasts its layout.
+  context.task = has_one_writer ? 0 : task.value;
+  context.writer = writer_name(context.end.job, has_one_writer ? 0 : context.layout, context.task);
   context.incarnation = self.value;
   context.temporary = cluster_.temporary;
   context.clock = cluster_.clock;

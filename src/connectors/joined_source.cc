@@ -9,6 +9,7 @@
 #include "base/fields.h"
 #include "base/rules.h"
 #include "base/time.h"
+#include "connectors/backfill_source.h"
 #include "connectors/partitions.h"
 #include "connectors/reading_order.h"
 #include "connectors/sampled_output.h"
@@ -76,10 +77,10 @@ uint64_t joined_id(size_t input, uint64_t id) { return id == kUnlistedPartitions
 }  // namespace
 
 std::string position_of_input(const std::string& position, size_t input) {
-  if (!position.starts_with(kJoinedMark)) return input == 0 ? position : "";
+  if (!position.starts_with(kJoinedMark)) return input == 0 ? live_position(position) : "";
   JoinedPosition joined;
   const bool is_read = read_fields(std::string_view(position).substr(kJoinedMark.size()), &joined);
-  return is_read && input < joined.inputs.size() ? joined.inputs[input] : "";
+  return is_read && input < joined.inputs.size() ? live_position(joined.inputs[input]) : "";
 }
 
 JoinedSource::JoinedSource(const SourceContext& context, Open open) : context_(context), open_(std::move(open)) {

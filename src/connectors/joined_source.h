@@ -54,6 +54,7 @@ class JoinedSource final : public Source, SeparateInputs {
   const std::string& name(uint32_t file) override { return source_of(file).name(file_in_input(file)); }
   std::string place(const Split& split, const Fault& fault) override;
   bool names_lines(const Split& split) override { return source_of(split.file).names_lines(within_input(split)); }
+  uint32_t backfill_of(const Split& split) override { return source_of(split.file).backfill_of(within_input(split)); }
 
  private:
   struct Input {

@@ -5,10 +5,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "connectors/changes.h"
 #include "connectors/external/external.h"
 #include "connectors/kafka/catalog.h"
 #include "connectors/kafka/schemas/reader_schemas.h"
+#include "connectors/kafka/selection.h"
 #include "connectors/stream/stream_source.h"
 
 namespace rs {
@@ -120,6 +122,35 @@ void replace_harmless_settings(const Settings& settings, ExternalEnd* end) {
 }  // namespace
 
 bool has_retention(const SourceAddress& source) { return source.scheme == "kafka" || source.scheme == "stream"; }
+
+bool has_history(const SourceBinding& source) {
+  if (!source.endless || source.keeps_appends_whole) return false;
+  if (source.connector == "tail") return source.config.empty();
+  if (source.connector != "kafka") return source.connector == "stream";
+  const StatusOr<ExternalEnd> end = decode_end(source.config);
+  return end.ok() && !KafkaSelection(end->url.path).is_several();
+}
+
+// The history has no consumer group, because that shows the position of the job.
+StatusOr<std::string> topic_config_until(const std::string& config, const std::vector<int64_t>& ends) {
+  RS_ASSIGN_OR_RETURN(topics, topic_extents(config));
+  for (auto& [name, extent] : topics) {
+    extent.begin.resize(ends.size());
+    extent.end = ends;
+    for (size_t i = 0; i < ends.size(); ++i) extent.begin[i] = std::min(extent.begin[i], ends[i]);
+  }
+  RS_ASSIGN_OR_RETURN(finite, with_topic_extents(config, topics));
+  RS_ASSIGN_OR_RETURN(end, decode_end(finite));
+  end.settings["group"] = "none";
+  return encode_end(end);
+}
+
+std::string stream_config_until(const std::string& config, const std::vector<uint64_t>& ends) {
+  std::vector<StreamExtent> extents = all_stream_extents(config);
+  RS_CHECK(extents.size() == ends.size(), "each partition has a position");
+  for (size_t i = 0; i < ends.size(); ++i) extents[i] = {extents[i].id, std::min(extents[i].begin, ends[i]), ends[i]};
+  return extents.size() == 1 ? encode_extent(extents[0]) : encode_extents(extents);
+}
 
 StatusOr<RemainingInput> remaining_input(const SourceAddress& source, const ResolvedSource& first,
                                          const ResolveAgain& resolve) {

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "connectors/connector.h"
+#include "engine/graph.h"
 
 namespace rs {
 
@@ -23,6 +24,10 @@ struct RemainingInput {
 // Resolves the source again. If has_retention(), it does so without settings, and therefore finds the oldest offsets.
 using ResolveAgain = std::function<StatusOr<ResolvedSource>()>;
 bool has_retention(const SourceAddress& source);
+bool has_history(const SourceBinding& source);  // See SplitEnumerator::history_config().
+// These return the config of a finite source that ends at these offsets, one for each partition.
+StatusOr<std::string> topic_config_until(const std::string& config, const std::vector<int64_t>& ends);
+std::string stream_config_until(const std::string& config, const std::vector<uint64_t>& ends);
 
 // `first` is what the source resolved to when the job began to read it. REQUIRES: source.on_cluster().
 StatusOr<RemainingInput> remaining_input(const SourceAddress& source, const ResolvedSource& first,

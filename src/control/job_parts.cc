@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "lifecycle/backlogs.h"
 #include "control/submitted_job.h"
 #include "plan/group_graph.h"
 #include "views/definition.h"
@@ -47,6 +48,7 @@ std::vector<TaskId> tasks_before(const GroupGraph& groups, GroupEdges edges) {
   }
   return tasks;
 }
+
 }  // namespace
 
 JobParts parts_of_graph(const Graph& graph) {
@@ -71,7 +73,7 @@ JobParts parts_of_graph(const Graph& graph) {
     }
     result.name = sinks.add(task.sink->mode == SinkMode::kToken ? task.sink->connector : "file",
                             task.sink->path.empty() ? "-" : task.sink->path);
-    result.writers = groups.tasks(group);
+    result.writers = groups.tasks(sinks_of_transaction(groups, group).back());
     if (const std::optional<uint32_t> gate = groups.gate_of(group)) {
       result.reporter = groups.tasks(*gate).front();
       result.place = static_cast<uint32_t>(groups.place_in_gate(group));

@@ -294,6 +294,7 @@ FormerStage former_stage(const SubmittedJob& job, TaskId task, Epoch begins_behi
   const uint32_t group = shape.group_of[task.value], origin = origin_of(job, group);
   FormerStage former{
       .last = begins_behind, .number = task.value - shape.groups[group].first, .tasks = shape.groups[group].size};
+  former.is_sink = keeps_backlog(job.graph.tasks[task.value]);
   if (const auto filled = std::ranges::find(job.filled, group); filled != job.filled.end())
     former.fill = TaskId(first_former_id(job, job.first_fill + static_cast<uint32_t>(filled - job.filled.begin())));
   if (origin == kNewGroup || (former.fill && fill_replaces_state(job.graph.tasks[task.value]))) return former;

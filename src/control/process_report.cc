@@ -54,7 +54,7 @@ void report_fields(char format, ProcessReport& report, Fields& f) {
   report.isolates_failures = true;
   f(report.parts);
   for (TaskFacts& task : report.tasks)
-    f(task.symptoms.inputs, task.symptoms.results, task.symptoms.busy_percent, task.outage);
+    f(task.symptoms.inputs, task.symptoms.results, task.symptoms.busy_percent, task.outage, task.symptoms.backlog);
 }
 }  // namespace
 

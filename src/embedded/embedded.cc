@@ -37,6 +37,8 @@ constexpr int64_t kSignalNs = 50'000'000;
 constexpr int64_t kQuietStopNs = 500'000'000;     // Programs that end within this time need no note.
 constexpr uint64_t kStateSlackBytes = 16u << 20;  // By which a state that spills may exceed a very small budget.
 
+bool takes_drain(const TaskSpec& task) { return delivers_later(task) || keeps_backlog(task); }
+
 ClusterAccess with_events(ClusterAccess access, JobEvents* events) {
   access.events = events;
   return access;
@@ -223,7 +225,7 @@ Status EmbeddedJob::start() {
   const TaskId pacer = segments_[0]->graph().sources[0];  // It must hear of a drain before it can take anything in.
   if (world_.drains) segments_[0]->task(pacer).post({kPacerLink, 0, pacer, Incarnation(0), Drain{}});
   for (const auto& task : segments_.back()->tasks())
-    if (world_.drains && delivers_later(segments_.back()->graph().tasks[task->id().value]))
+    if (world_.drains && takes_drain(segments_.back()->graph().tasks[task->id().value]))
       task->post({kPacerLink, 0, task->id(), Incarnation(0), Drain{}});
   world_.runner->start(this, "control");
   for (auto& segment : segments_) segment->start();
@@ -274,7 +276,7 @@ void EmbeddedJob::take(const JobEvent& event) {
     case JobEvent::Kind::kNoted: {
       // Sources and lookups report input that is missing, lost or read twice. Other tasks only report that they wait.
       const TaskSpec& task = segment.graph().tasks[event.task.value];
-      const auto& show = task.kind == TaskKind::kSource || task.fold ? watch_.warn : watch_.note;
+      const auto& show = task.kind == TaskKind::kSource || task.fold || keeps_backlog(task) ? watch_.warn : watch_.note;
       if (show) show(event.note);
       return;
     }
@@ -283,7 +285,7 @@ void EmbeddedJob::take(const JobEvent& event) {
     case JobEvent::Kind::kDrained:  // of a job with a state, which has one segment
       drained_ = true;
       // Otherwise step() waits until the job has settled, so that a snapshot can be taken of its state.
-      if (!outages_.empty() && signals_seen_ > 0 && std::ranges::none_of(segment.graph().tasks, delivers_later))
+      if (has_blocking_outage() && signals_seen_ > 0 && std::ranges::none_of(segment.graph().tasks, delivers_later))
         stop_all();
       return;
     case JobEvent::Kind::kFailed:
@@ -341,6 +343,13 @@ void EmbeddedJob::check_time() {
                               all.reason == HoldReason::kDisconnected ? all.partition : "", inferred_time},
                              world_.clock->now_ns()))
     watch_.warn(warning);
+}
+
+// A sink that keeps a backlog can settle without its server.
+bool EmbeddedJob::has_blocking_outage() const {
+  return std::ranges::any_of(outages_, [this](const auto& outage) {
+    return !keeps_backlog(segments_[outage.first.first]->graph().tasks[outage.first.second.value]);
+  });
 }
 
 // Several tasks may wait for the same server, and one note covers them all.
@@ -457,7 +466,7 @@ void EmbeddedJob::check_signals() {
   tell_stopping_ns_ = options_.state ? now_ns : now_ns + kQuietStopNs;
   segments_[0]->tell(segments_[0]->graph().sources[0], Drain{.for_good = !options_.state});
   for (const auto& task : segments_.back()->tasks())
-    if (delivers_later(segments_.back()->graph().tasks[task->id().value])) segments_.back()->tell(task->id(), Drain{});
+    if (takes_drain(segments_.back()->graph().tasks[task->id().value])) segments_.back()->tell(task->id(), Drain{});
 }
 
 void EmbeddedJob::check_grace(int64_t now_ns) {

@@ -70,6 +70,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   Incarnation current(TaskId) override { return self_; }
   void take(const JobEvent& event);
   void note_outage(const JobEvent& event);
+  bool has_blocking_outage() const;
   void fail(const Status& why);
   Status show_result();
   void show_tasks() const;

@@ -6,12 +6,15 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "base/variants.h"
 #include "engine/circuit/members.h"
 #include "engine/errors/added_quarantine.h"
 #include "engine/framed/operator_work.h"
 #include "engine/log/circuit_log.h"
 #include "engine/log/task_log.h"
+#include "engine/task/backlog.h"
 #include "engine/task/fold_work.h"
+#include "engine/task/spool.h"
 #include "engine/time/stage_time.h"
 #include "io/real/real.h"
 #include "lifecycle/fill.h"
@@ -58,6 +61,8 @@ class LayoutWriter {
     const bool is_replaced = filled != move_.filled.end() && fill_replaces_state(move_.now.tasks[now[0].value]);
     FormerStage former = stage_with_logs(move_.before, is_replaced ? std::vector<TaskId>() : before, last_);
     former.tasks = static_cast<uint32_t>(now.size());
+    former.is_sink = keeps_backlog(move_.now.tasks[now[0].value]);
+    if (former.is_sink && broken(Variant::kBacklogNotCarried)) former.logs.clear();
     if (filled != move_.filled.end())
       former.fill = old_logs_.in_journal(TaskId(
           static_cast<uint32_t>(move_.before.tasks.size() + static_cast<size_t>(filled - move_.filled.begin()))));
@@ -91,8 +96,11 @@ class LayoutWriter {
     const TaskSpec& spec = move_.now.tasks[id.value];
     Chain unused(std::span<const OperatorSpecPtr>(), nullptr);
     const auto work = spec.fold ? make_fold_work(spec, &unused, move_.scratch) : nullptr;
-    const auto program_state = work ? nullptr : make_task_state(move_.now, id);
-    AggregateState* const state = work ? work->state() : program_state.get();
+    Spool spool(move_.scratch);
+    const std::unique_ptr<AggregateState> own_state = work             ? nullptr
+                                                      : former.is_sink ? std::make_unique<Backlog>(&spool)
+                                                                       : make_task_state(move_.now, id);
+    AggregateState* const state = work ? work->state() : own_state.get();
     StageTime time(move_.now, spec);
     if (state != nullptr || time.has_clock()) {
       RS_ASSIGN_OR_RETURN(times, load(former, state));
@@ -221,7 +229,9 @@ StatusOr<uint32_t> next_free_layout(const LayoutMove& move, const Journal& journ
 Status run_fill(const LayoutMove& move, Journal* journal) {
   LayoutLogs logs(journal, move.layout, move.before);
   const TaskId first_log(static_cast<uint32_t>(move.before.tasks.size()));
-  Fill fill({move.before, move.now, move.origins, move.filled, &logs, first_log, move.writer, move.scratch});
+  FillSetup setup{move.before, move.now, move.origins, move.filled, &logs, first_log, move.writer, move.scratch};
+  if (move.warn) setup.warn = move.warn;
+  Fill fill(std::move(setup));
   while (!move.is_cancelled || !move.is_cancelled()) {
     RS_ASSIGN_OR_RETURN(step, fill.step());
     if (step == io::Wake::Kind::kDone) return Ok();
@@ -260,9 +270,10 @@ StatusOr<uint32_t> write_next_layout(LayoutMove move, Journal* journal) {
   for (uint32_t group = 0; group < now.size(); ++group) {
     const std::optional<uint32_t> origin = move.origins[group];
     const TaskKind kind = move.now.tasks[now[group][0].value].kind;
-    if (kind == TaskKind::kDurable)
+    const bool has_state = kind == TaskKind::kDurable || keeps_backlog(move.now.tasks[now[group][0].value]);
+    if (has_state)
       RS_RETURN_IF_ERROR(writer.stage(origin ? before[*origin] : std::vector<TaskId>(), now[group], group));
-    if (kind != TaskKind::kSink || !has_own_log(move.now, now[group][0])) continue;
+    if (has_state || kind != TaskKind::kSink || !has_own_log(move.now, now[group][0])) continue;
     RS_RETURN_IF_ERROR(writer.sink(origin ? std::optional(before[*origin][0]) : std::nullopt, now[group][0]));
   }
   return next;

@@ -45,6 +45,7 @@ struct LayoutMove {
   std::map<uint64_t, uint64_t> sink_offsets = {};  // Where a local sink without a predecessor begins, if not at 0.
   std::vector<uint32_t> filled = {};               // JobChange::filled
   std::function<bool()> is_cancelled = nullptr;    // It is asked during the fill.
+  std::function<void(const std::string&)> warn = nullptr;  // See FillSetup.
 };
 // Does the fill, writes the logs of the next layout, and returns its number. All of the job must have settled
 // (TaskCounters::settled). Nothing of the present layout changes: the caller records the new one once the journal is

@@ -487,7 +487,10 @@ class EmbeddedRun {
 
   // Finishes the recorded epochs under the old plan, and reads no new input.
   StatusOr<RunReport> drain() {
-    RS_CHECK(next_.has_value(), "a drain prepares a change");
+    token_sinks_ = token_sinks_of(plan_.segments[0]);
+    settled_ = !adds_quarantine_ && can_skip_drain(plan_.segments[0], next_.value().change) &&
+               read_mark(state_->path(), StateMark::kSettled, directory_.get());
+    if (settled_) return RunReport{.end = RunEnd::kStopped};
     draining_ = true;
     StatusOr<RunReport> report = execute();
     if (is_program_failure(report.status()) && next_->fallback) {
@@ -550,6 +553,7 @@ class EmbeddedRun {
                     &scratch};
     move.filled = next_->change.filled;
     move.is_cancelled = [this] { return signals() > 0; };
+    move.warn = [this](const std::string& text) { add_warning(text, watch_, &next_.value().change); };
     is_filling_ = true;
     RS_ASSIGN_OR_RETURN(next, move_to_next_layout(std::move(move), state_->path(), directory_.get()));
     is_filling_ = false;
@@ -636,6 +640,7 @@ class EmbeddedRun {
                         .keeps_late_rows = record_.keeps_late_rows,
                         .early_windows = options_.emit_changes && (!resumed_ || accepts_early_windows(record_)),
                         .latency_ms = options_.latency_ms,
+                        .backlog_bytes = options_.backlog_bytes,
                         .skip_missing = options_.skip_missing,
                         .added_quarantine = record_.quarantine_added ? record_.quarantine : "",
                         .quarantines_rejected_rows = true};

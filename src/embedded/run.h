@@ -46,6 +46,7 @@ struct RunOptions {
   double rate = 0;                 // tuples/s for the whole job, 0: as fast as it goes
   int64_t grace_ms = 10'000;       // from the first INT or TERM until the job is left as it is
   uint64_t latency_ms = 0;         // See Graph.
+  uint64_t backlog_bytes = 0;      // The same.
   uint64_t memory_bytes = 0;       // For the whole process. Zero: states may take a quarter of the machine's memory.
   bool is_memory_default = false;  // run() sets it when it replaces that zero.
   std::string temp_folder;         // Where states and sorting spill. Empty: /tmp.
@@ -70,7 +71,8 @@ struct RunOptions {
 // What an update does.
 struct UpdateReport {
   std::vector<std::string> changes = {}, warnings = {};
-  bool changes_views = false;
+  bool changes_views = false, reads_history = false;  // See JobChange.
+  std::vector<std::string> notices = {};
 };
 
 struct Progress {

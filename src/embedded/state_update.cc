@@ -8,6 +8,7 @@
 #include "embedded/run.h"
 #include "embedded/state_record.h"
 #include "engine/task/repair.h"
+#include "lifecycle/backlogs.h"
 #include "operators/registry.h"
 #include "plan/released/recorded_job.h"
 #include "plan/stored/stored_plan.h"
@@ -36,6 +37,11 @@ Status restore_stage(const StageIdentity& recorded, StageSpec* stage) {
   RS_ASSIGN_OR_RETURN(verb, parse_verb(stage->argv));
   stage->stands_in = std::holds_alternative<StandIn>(verb);
   return Ok();
+}
+
+void report_plan(const JobChange& change, const RunWatch& watch) {
+  if (watch.planned)
+    watch.planned({change.lines, change.warnings, change.changes_views, change.reads_history, change.notices});
 }
 }  // namespace
 
@@ -84,6 +90,16 @@ bool accepts_early_windows(const StateJob& record) {
                          has_early_windows(stored->graph));
 }
 
+// Only the drain finds out whether a finite job has ended, how many rows a sink with tokens has written, and whether
+// the output of a backlog is still away.
+bool can_skip_drain(const Graph& before, const JobChange& change) {
+  for (uint32_t id = 0; id < before.tasks.size(); ++id) {
+    const std::optional<SinkSpecPhysical>& sink = before.tasks[id].sink;
+    if (sink && sink->mode == SinkMode::kToken && !sink->keeps_backlog && has_own_log(before, TaskId(id))) return false;
+  }
+  return before.isolates_failures && !has_repairs(before) && std::ranges::count(change.filled, kBacklogCheck) == 0;
+}
+
 Status has_finished() {
   return make_error(ErrorId::kUpdateRefused, "the job of this state has already finished",
                     {{"next", "replace --update with --fresh to run the new job on all of the input"}});
@@ -93,7 +109,13 @@ void announce_update(const JobChange& change, const RunWatch& watch) {
   for (const std::string& line : change.lines)
     if (watch.note) watch.note("update: " + line);
   if (watch.warn) std::ranges::for_each(change.warnings, watch.warn);
-  if (watch.planned) watch.planned({change.lines, change.warnings, change.changes_views});
+  report_plan(change, watch);
+}
+
+void add_warning(const std::string& text, const RunWatch& watch, JobChange* change) {
+  change->warnings.push_back(text);
+  if (watch.warn) watch.warn(text);
+  report_plan(*change, watch);
 }
 
 Status check_update_of_revision(const PlannedUpdate& update) {

@@ -28,8 +28,11 @@ void keep_recorded_tasks(const JobIdentity& recorded, const StateJob& record, Jo
 // Earlier releases ignored --emit changes for windows, and their states continue in that way.
 bool accepts_early_windows(const StateJob& record);
 Status check_update_of_revision(const PlannedUpdate& update);
+// True if a state that has stopped between two epochs can change its layout without running its old plan once more.
+bool can_skip_drain(const Graph& before, const JobChange& change);
 Status has_finished();  // The refusal of an update that comes after the end of the input.
 void announce_update(const JobChange& change, const RunWatch& watch);
+void add_warning(const std::string& text, const RunWatch& watch, JobChange* change);  // After the announcement.
 // Returns the plan that the state must record before it runs `repaired`, or nothing if no replay depends on it.
 std::optional<std::string> plan_to_record(Graph repaired, const StateJob& record);
 }  // namespace rs

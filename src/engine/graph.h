@@ -87,6 +87,7 @@ struct OutputSpec {
   AppendedErrors appended_errors = AppendedErrors::kFail;
   // The quarantine takes those errors instead. One that is added to a plan does not, because a replay would differ.
   bool prefers_quarantine = false;
+  uint32_t backfill = 0;  // In a source: the Backfill::id of the one that it takes, or zero.
 };
 
 struct ProgramSpec {
@@ -124,6 +125,8 @@ struct SinkSpecPhysical {
   bool rejects_rows = false;        // Its server may refuse single rows (E21). It follows from `connector`.
   // Zero for the job's last sink and for its quarantine. For the sink of a branch it is drawn when the branch is added.
   uint64_t branch_id = 0;
+  bool keeps_backlog =
+      false;  // Its task logs the rows, and so does not wait for the output (I5). It is alone in its group.
 };
 
 // A chain that gets a copy of all that leaves another chain of the same task. Forks are numbered from 1.
@@ -137,6 +140,13 @@ struct Fork {
 struct Repair {
   std::vector<std::vector<OperatorSpecPtr>> chains;  // In the order of chain_numbers().
   std::vector<OperatorSpecPtr> combiners;            // One for each output that combines.
+};
+
+// An update has added outputs that need the earlier rows of an input. The source reads those for them alone (V8).
+struct Backfill {
+  uint32_t slot = 0;
+  uint32_t id = 0;          // Of the latest one. Those of a slot are numbered from 1.
+  std::string config = {};  // Unless it is empty, it replaces SourceBinding::config, and begins at the oldest row.
 };
 
 struct TaskSpec {
@@ -175,6 +185,8 @@ struct TaskSpec {
   uint32_t unstored_sides = 0;
   ErrorHandling error_handling = ErrorHandling::kNone;
   std::vector<uint32_t> in_views = {};  // With kLinesOnly: for each in-channel, the place of its view.
+  std::vector<Backfill> backfills =
+      {};  // In a source. An entry stays for good, because it decides the form of positions.
 };
 
 constexpr size_t kMaxInputs = 64;
@@ -204,6 +216,7 @@ inline bool is_clock_task(const TaskSpec& task) {
   return task.kind == TaskKind::kDurable && !task.fold && !task.program;
 }
 inline bool rejects_rows(const TaskSpec& task) { return task.sink && task.sink->rejects_rows; }
+inline bool keeps_backlog(const TaskSpec& task) { return task.sink && task.sink->keeps_backlog; }
 inline bool is_quarantine(const TaskSpec& task) { return task.sink && task.sink->refused; }
 // The sources, each stage and each sink are a group of tasks that do the same, and whose ids follow each other.
 inline bool begins_group(const TaskSpec& task) { return task.number == 0; }
@@ -290,6 +303,8 @@ struct Graph {
   // In such a job: for each view and sink, a bit for each input that it reads. The job fails when each of them reads a
   // table that has stopped. It is empty in a job that began without results, which never fails for that reason.
   std::vector<uint64_t> result_inputs = {};
+  uint64_t backlog_bytes = 0;      // The limit of each backlog (`--backlog`). Zero: the default.
+  bool discards_backlogs = false;  // The update that leads to this plan may remove sinks whose rows are waiting.
 
   // A graph lacks the other two flags of JobRevision, whose rules only the planner reads.
   const Rules& rules() const { return rules_of({.number = revision, .former_text_rules = former_text_rules}); }
@@ -302,6 +317,16 @@ struct Graph {
 inline TaskId running_task(const Graph& graph, TaskId task) { return graph.tasks[task.value].circuit.value_or(task); }
 inline bool has_own_log(const Graph& graph, TaskId task) {
   return graph.tasks[task.value].kind != TaskKind::kTransparent && running_task(graph, task) == task;
+}
+
+// True if a snapshot of the job has the log of this task (E23).
+inline bool has_copied_log(const Graph& graph, TaskId task) {
+  return has_own_log(graph, task) && (!graph.tasks[task.value].sink || keeps_backlog(graph.tasks[task.value]));
+}
+
+constexpr uint64_t kDefaultBacklogBytes = 256U << 20;
+inline uint64_t backlog_limit(const Graph& graph) {
+  return graph.backlog_bytes > 0 ? graph.backlog_bytes : kDefaultBacklogBytes;
 }
 
 // The sinks of this connector get no lines. The task before them keeps the rows, and clients query those.

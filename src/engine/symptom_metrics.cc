@@ -50,6 +50,12 @@ void SymptomGauge::set_results(std::vector<ResultSymptoms> results) {
   results_ = std::move(results);
 }
 
+void SymptomGauge::set_backlog(BacklogSymptoms backlog, int64_t oldest_ns) {
+  const std::lock_guard lock(mutex_);
+  backlog_ = std::move(backlog);
+  oldest_row_ns_ = oldest_ns;
+}
+
 void SymptomGauge::set_inputs(const std::vector<Input>& inputs) {
   const std::lock_guard lock(mutex_);
   inputs_ = inputs;
@@ -78,7 +84,9 @@ TaskSymptoms SymptomGauge::get(int64_t now_ns) const {
                         .top_key_percent = top_key_percent_,
                         .retried = retried_ns_ && now_ns - *retried_ns_ < kRetryMemoryNs,
                         .row_error = row_error_,
-                        .results = results_};
+                        .results = results_,
+                        .backlog = backlog_};
+  if (backlog_ && backlog_->rows > 0) symptoms.backlog->age_ms = ms_since(oldest_row_ns_, now_ns);
   for (const Input& input : inputs_)
     symptoms.inputs.push_back({input.stop, input.outage, input.is_filled,
                                ms_since(input.behind_since_ns.value_or(now_ns), now_ns),

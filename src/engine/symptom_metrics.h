@@ -24,6 +24,7 @@ class SymptomGauge {
   void note_retry(int64_t now_ns);
   void set_row_error(std::string text);
   void set_results(std::vector<ResultSymptoms> results);
+  void set_backlog(BacklogSymptoms backlog, int64_t oldest_ns);  // The age follows from the second argument.
   struct Input {
     std::string stop = {}, outage = {};  // These and the next two are those of InputSymptoms.
     bool is_filled = false;
@@ -51,6 +52,8 @@ class SymptomGauge {
   std::optional<int64_t> retried_ns_;
   std::vector<Input> inputs_;
   std::vector<ResultSymptoms> results_;
+  std::optional<BacklogSymptoms> backlog_;
+  int64_t oldest_row_ns_ = 0;
   mutable struct {
     uint64_t busy_ns = 0;
     std::optional<int64_t> at_ns;

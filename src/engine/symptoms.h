@@ -34,6 +34,15 @@ struct ResultSymptoms {
   bool operator==(const ResultSymptoms&) const = default;
 };
 
+// The rows that wait for the output of a sink (I5).
+struct BacklogSymptoms {
+  uint64_t rows = 0;
+  uint64_t age_ms = 0;       // Of the oldest one.
+  bool is_full = false;      // It has reached its limit, so the job's input waits.
+  std::string failure = {};  // The error that has closed the output. It is empty if there is none.
+  bool operator==(const BacklogSymptoms&) const = default;
+};
+
 struct TaskSymptoms {
   // Only the pacer sets these four.
   bool is_pacer = false;
@@ -50,9 +59,10 @@ struct TaskSymptoms {
   bool retried = false;        // Its program has failed and was tried again within the last ten seconds.
   std::string row_error = {};  // See StatefulOperator. fields_of() omits it, because older reports lack it.
   // Only a job that isolates failures has the following, and fields_of() omits them too.
-  std::vector<InputSymptoms> inputs = {};    // In the pacer: one for each slot (input_slots.h).
-  std::vector<ResultSymptoms> results = {};  // In the operator of the views or a gate: one for each place.
-  uint32_t busy_percent = 0;                 // The share of the last second or so in which it has worked.
+  std::vector<InputSymptoms> inputs = {};       // In the pacer: one for each slot (input_slots.h).
+  std::vector<ResultSymptoms> results = {};     // In the operator of the views or a gate: one for each place.
+  uint32_t busy_percent = 0;                    // The share of the last second or so in which it has worked.
+  std::optional<BacklogSymptoms> backlog = {};  // In a sink that keeps one.
   bool operator==(const TaskSymptoms&) const = default;
 };
 
@@ -63,6 +73,10 @@ void fields_of(InputSymptoms& input, Fields& f) {
 template <class Fields>
 void fields_of(ResultSymptoms& result, Fields& f) {
   f(result.error, result.is_filled);
+}
+template <class Fields>
+void fields_of(BacklogSymptoms& backlog, Fields& f) {
+  f(backlog.rows, backlog.age_ms, backlog.is_full, backlog.failure);
 }
 template <class Fields>
 void fields_of(TaskSymptoms& symptoms, Fields& f) {

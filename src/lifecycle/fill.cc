@@ -9,8 +9,11 @@
 #include "engine/log/circuit_log.h"
 #include "engine/log/task_log.h"
 #include "engine/source/input_slots.h"
+#include "engine/task/backlog.h"
 #include "engine/task/fold_work.h"
 #include "engine/task/line_limit.h"
+#include "lifecycle/backfill.h"
+#include "lifecycle/backlogs.h"
 #include "lifecycle/carried_totals.h"
 #include "lifecycle/failed_lines.h"
 #include "lifecycle/fill_route.h"
@@ -118,7 +121,8 @@ class Fill::Steps {
         circuits_(setup_.logs, setup_.writer, setup_.woken, &spool_),
         old_(setup_.before),
         new_(setup_, old_),
-        awaits_input_(slot_count(setup_.after) > slot_count(setup_.before)) {
+        awaits_input_(slot_count(setup_.after) > slot_count(setup_.before) ||
+                      begins_backfill(setup_.before, setup_.after)) {
     steps_.emplace_back([this] { return read_last_epoch(); });
   }
 
@@ -158,11 +162,26 @@ class Fill::Steps {
     const SourceRecord& last = history.sources.back().record;
     epoch_ = {.epoch = last.epoch, .time_ns = last.time_ns, .is_filling = true};
     epoch_.progress.epoch_micros = epoch_.time_ns / 1000;
-    for (const uint32_t group : setup_.filled) is_kept_join(group) ? connect_kept_join(group) : connect_filled(group);
+    for (const uint32_t group : setup_.filled)
+      group == kBacklogCheck ? add_backlog_checks()
+      : is_kept_join(group)  ? connect_kept_join(group)
+                             : connect_filled(group);
     for (FillSide* const side : {&old_, &new_})
       for (auto& [group, node] : side->nodes) add_steps(side, group, &node);
     for (auto& [group, node] : kept_joins_) add_storing_steps(log_of(group), &node);
     return true;
+  }
+
+  void add_backlog_checks() {
+    for (const EndingBacklog& ending : ending_backlogs(setup_.before, setup_.after, setup_.origins)) {
+      const auto backlog = std::make_shared<Backlog>(&spool_);
+      add_loading_step(ending.group, backlog.get()); steps_.emplace_back([this, backlog, ending, &sink = old_.graph.task(ending.group)]() -> StatusOr<bool> {
+        if (backlog->keys() == 0) return true;
+        if (!ending.is_removed || !setup_.after.discards_backlogs) return unreceived_rows_error(sink, backlog->keys(), ending.is_removed);
+        setup_.warn(unreceived_rows_text(sink, std::to_string(backlog->keys())) + ", which are discarded");
+        return true;
+      });
+    }
   }
 
   bool is_kept_join(uint32_t group) const { return setup_.origins[group] && new_.graph.task(group).right_from > 0; }

@@ -26,6 +26,7 @@ struct FillSetup {
   Incarnation writer = {};
   Scratch* scratch = nullptr;  // Null: everything stays in memory.
   std::function<void()> woken = [] {};
+  std::function<void(const std::string&)> warn = [](const std::string&) {};
 };
 
 class Fill {

@@ -7,7 +7,10 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/variants.h"
+#include "engine/log/state_replay.h"
 #include "engine/log/task_log.h"
+#include "engine/task/backlog.h"
+#include "engine/task/spool.h"
 
 namespace rs {
 namespace {
@@ -73,6 +76,14 @@ class LogCopy {
   std::vector<LogPart> parts_;
 };
 
+StatusOr<TaskHistory> history_of_parts(const std::vector<std::string>& parts) {
+  LogContents contents;
+  for (const std::string& part : parts)
+    for (ByteReader in(part); !in.done() && in.ok();)
+      contents.records.push_back({contents.records.size() + 1, std::string(in.string())});
+  return read_history(std::move(contents));
+}
+
 // A source that a rescale has added has no record until the next epoch.
 Status add_empty_epoch(Epoch epoch, LogCopy* copy) {
   RecordList log;
@@ -88,7 +99,7 @@ StatusOr<Epoch> copy_task_logs(const Graph& graph, Epoch first, LogReader* reade
                                std::vector<LogPart>* parts) {
   std::map<uint32_t, LogCopy, std::greater<>> copies;
   for (uint32_t task = 0; task < graph.tasks.size(); ++task)
-    if (has_own_log(graph, TaskId(task)) && !graph.tasks[task].sink) copies.emplace(task, LogCopy(task, writer));
+    if (has_copied_log(graph, TaskId(task))) copies.emplace(task, LogCopy(task, writer));
   RS_CHECK(copies.contains(0), "the first task is the pacer");
   Epoch epoch = first;
   const auto is_complete = [&](const auto& entry) {
@@ -121,12 +132,18 @@ StatusOr<Epoch> copy_task_logs(const Graph& graph, Epoch first, LogReader* reade
   return epoch;
 }
 
+StatusOr<uint64_t> waiting_rows(const std::vector<std::string>& parts) {
+  RS_ASSIGN_OR_RETURN(history, history_of_parts(parts));
+  Spool spool(nullptr);
+  Backlog backlog(&spool);
+  StateReplay replay;
+  replay.add({&history, 1});
+  RS_RETURN_IF_ERROR(replay.step(SIZE_MAX, &backlog));
+  return backlog.keys();
+}
+
 StatusOr<std::vector<std::string>> without_positions(const std::vector<std::string>& parts, Epoch epoch) {
-  LogContents contents;
-  for (const std::string& part : parts)
-    for (ByteReader in(part); !in.done() && in.ok();)
-      contents.records.push_back({contents.records.size() + 1, std::string(in.string())});
-  RS_ASSIGN_OR_RETURN(history, read_history(std::move(contents)));
+  RS_ASSIGN_OR_RETURN(history, history_of_parts(parts));
   RecordList log;
   SectionWriter writer(&log);
   for (LoggedSource& logged : history.sources) {

@@ -32,6 +32,9 @@ class PartWriter {
 StatusOr<Epoch> copy_task_logs(const Graph& graph, Epoch first, LogReader* reader, PartWriter* writer,
                                std::vector<LogPart>* parts);
 
+// Returns the number of rows in the backlog of a sink (I5). `parts` has the contents of the parts of its log.
+StatusOr<uint64_t> waiting_rows(const std::vector<std::string>& parts);
+
 // Returns the records of a source's log without their splits and positions. Its clocks and counts stay.
 StatusOr<std::vector<std::string>> without_positions(const std::vector<std::string>& parts, Epoch epoch);
 }  // namespace rs

@@ -25,6 +25,7 @@ PastRows::PastRows(const GroupGraph& graph, std::vector<bool> has_state, uint32_
       has_state_(std::move(has_state)),
       first_new_slot_(first_new_slot),
       inherited_(std::move(inherited)),
+      kept_slots_(graph.size()),
       slots_(graph.size()) {
   const std::optional<uint32_t> views = graph.views();
   for (uint32_t group = 0; group < graph.size(); ++group) {
@@ -32,6 +33,8 @@ PastRows::PastRows(const GroupGraph& graph, std::vector<bool> has_state, uint32_
     for (const GroupEdge* edge : edges) {
       if (edge->from == 0) slots_[group].insert(slot_of(*edge));
       slots_[group].insert(slots_[edge->from].begin(), slots_[edge->from].end());
+      const std::set<uint32_t>& kept = has_state_[edge->from] ? slots_[edge->from] : kept_slots_[edge->from];
+      kept_slots_[group].insert(kept.begin(), kept.end());
     }
     gaps_.push_back(group == views ? Gap() : gap(edges));  // Nothing is computed from what that task emits.
     if (has_rows_for_totals(group)) computed_totals_.insert(group);
@@ -51,6 +54,15 @@ bool PastRows::has_rows_for_totals(uint32_t group) const {
 }
 
 uint32_t PastRows::slot_of(const GroupEdge& edge) const { return slot_of_input(graph_.graph(), edge.output->input); }
+
+std::set<uint32_t> PastRows::lacking_slots(uint32_t group) const {
+  std::set<uint32_t> slots = slots_[group];
+  std::erase_if(slots, [&](uint32_t slot) {
+    return slot >= first_new_slot_ ||
+           (inherited_.backfilled.contains(slot) && !has_state_[group] && !kept_slots_[group].contains(slot));
+  });
+  return slots;
+}
 
 PastRows::Way PastRows::way(const GroupEdge& edge) const {
   const TaskSpec &sender = graph_.task(edge.from), &receiver = graph_.task(edge.to);
@@ -86,8 +98,9 @@ PastRows::Gap PastRows::gap(const GroupEdge& edge) const {
         (has_state_[edge.from] || graph_.task(edge.from).kind == TaskKind::kTransparent) && !found.slots.empty();
     return found;
   }
-  found.slots = edge.from == 0 ? std::set{slot_of(edge)} : slots_[edge.from];
-  std::erase_if(found.slots, [this](uint32_t slot) { return slot >= first_new_slot_; });
+  found.slots = lacking_slots(edge.from);
+  if (edge.from == 0 && slot_of(edge) < first_new_slot_ && !inherited_.backfilled.contains(slot_of(edge)))
+    found.slots = {slot_of(edge)};
   found.has_deletions = !found.slots.empty() && graph_.has_weights(edge);
   return found;
 }

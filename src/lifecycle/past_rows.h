@@ -33,6 +33,7 @@ class PastRows {
   struct Inherited {
     const ServedRows* served = nullptr;  // It must outlive this.
     std::set<uint32_t> gaining_expiry;   // See carried_totals.h.
+    std::set<uint32_t> backfilled = {};  // The slots whose past is read again for the groups without a state.
   };
 
   // `has_state` says for each group whether its state is known. Inputs from `first_new_slot` on have no past.
@@ -47,6 +48,9 @@ class PastRows {
     return slots_[group];
   }  // Of all inputs that reach it.
 
+  // Returns the slots whose past rows a group lacks if no fill supplies any.
+  std::set<uint32_t> lacking_slots(uint32_t group) const;
+
  private:
   uint32_t slot_of(const GroupEdge& edge) const;
   Gap gap(const GroupEdge& edge) const;
@@ -57,8 +61,9 @@ class PastRows {
   const uint32_t first_new_slot_;
   const Inherited inherited_;
   std::set<uint32_t> computed_totals_;
-  std::vector<std::set<uint32_t>> slots_;  // By group.
-  std::vector<Gap> gaps_;                  // By group: those of its edges together.
+  std::vector<std::set<uint32_t>> kept_slots_;  // By group: those that reach it through a known state.
+  std::vector<std::set<uint32_t>> slots_;       // By group.
+  std::vector<Gap> gaps_;                       // By group: those of its edges together.
 };
 
 }  // namespace rs

@@ -14,7 +14,10 @@
 #include "connectors/table_shape.h"
 #include "engine/framed/operator_work.h"
 #include "engine/source/input_slots.h"
+#include "lifecycle/backfill.h"
+#include "lifecycle/backlogs.h"
 #include "lifecycle/carried_totals.h"
+#include "lifecycle/changed_inputs.h"
 #include "lifecycle/continued_gates.h"
 #include "lifecycle/fingerprint.h"
 #include "lifecycle/kept_measures.h"
@@ -57,36 +60,19 @@ GatedLines lines_of_sink(const GroupGraph& graph, uint32_t sink) {
 
 bool is_result_sink(const TaskSpec& task) { return task.sink && !task.sink->refused && !is_view_sink(task); }
 
-// `inputs` is that of JobChange. A replayed input takes a new slot, as an added one does.
-void assign_slots(const Graph& before, const Origins& inputs, const std::set<uint32_t>& replayed, Graph* after) {
-  std::vector<uint32_t>& slots = after->input_slots = {};
-  uint32_t next = slot_count(before);
-  for (const std::optional<uint32_t> old : inputs)
-    slots.push_back(old && !replayed.contains(slot_of_input(before, *old)) ? slot_of_input(before, *old) : next++);
-  const Graph ordered = in_slot_order(before);
-  after->dropped_inputs.clear();
-  for (uint32_t slot = 0; slot < slot_count(before); ++slot)
-    if (std::ranges::count(slots, slot) == 0) after->dropped_inputs.push_back({ordered.source_of(slot)});
-  if (after->dropped_inputs.empty() && std::ranges::is_sorted(slots) && next == slot_count(before) &&
-      before.input_slots.empty())
-    slots.clear();
-}
-
-JobChange with_filled_joins(const Graph& before, const Graph& after, JobChange change) {
-  for (const uint32_t group : joins_to_fill(before, after, change.groups)) change.filled.push_back(group);
+// Adds the work that the states of the old plan need, although their operators stay as they are.
+StatusOr<JobChange> with_kept_states(const Graph& before, const ChangeOptions& options, JobChange change,
+                                     Graph* after) {
+  for (const uint32_t group : joins_to_fill(before, *after, change.groups)) change.filled.push_back(group);
   std::ranges::sort(change.filled);
+  continue_backfills(before, change.groups, after);
+  RS_RETURN_IF_ERROR(continue_backlogs(before, options.accepts_loss, &change, after));
   return change;
 }
 
 void set_views(std::vector<views::Definition> views, Graph* graph, bool fills_from_views = false) {
   if (const std::optional<TaskId> task = views_task(*graph))
     graph->tasks[task->value].fold = views_verb(std::move(views), fills_from_views);
-}
-
-std::string name_of_slot(const ComparedJob& job, uint32_t slot) {
-  for (size_t input = 0; input < job.graph.inputs(); ++input)
-    if (slot_of_input(job.graph, input) == slot) return input_name(job.identity, input);
-  return "an input";
 }
 
 // An update cannot replace the last sink of a job.
@@ -164,8 +150,9 @@ class Rebuild {
     continue_missed_slots(old_, new_, change->groups, &after_);
     std::vector<bool> has_state;
     for (const std::optional<uint32_t> origin : change->groups) has_state.push_back(origin.has_value());
-    past_.emplace(new_, std::move(has_state), slot_count(job_.graph),
-                  PastRows::Inherited{&*served_, groups_that_gain_expiry(old_, new_, change->groups)});
+    past_.emplace(
+        new_, std::move(has_state), slot_count(job_.graph),
+        PastRows::Inherited{&*served_, groups_that_gain_expiry(old_, new_, change->groups), options_.backfilled});
     plan_views();
     for (uint32_t group = 1; group < new_.size(); ++group)
       if (is_result_sink(new_.task(group))) RS_RETURN_IF_ERROR(plan_sink(group));
@@ -186,6 +173,7 @@ class Rebuild {
 
   const PastRows::Gap& gap() const { return gap_; }
   const std::string& first_in_need() const { return first_in_need_; }
+  bool changes_results() const { return !changed_.empty(); }
 
   // A sink can only take the rows of a replay if its earlier ones are taken back.
   Status check_replay(const std::set<uint32_t>& slots) const {
@@ -314,7 +302,7 @@ class Rebuild {
   }
 
   void plan_added_aggregates(uint32_t group) {
-    missed_[group] = old_slots_before(group);
+    missed_[group] = past_->lacking_slots(group);
     if (const std::string view = view_after(group); !view.empty())
       note_gap(group, {missed_[group]}, "an added aggregate of " + view);
     change_->warnings.push_back(
@@ -323,7 +311,7 @@ class Rebuild {
   }
 
   void plan_lost_expiry(uint32_t group) {
-    missed_[group] = old_slots_before(group);
+    missed_[group] = past_->lacking_slots(group);
     change_->warnings.push_back(absl::StrCat("`", new_.task(group).stages.at(0),
                                              "` keeps its totals, which lack the rows that have expired; ",
                                              kReplayAdvice));
@@ -336,12 +324,6 @@ class Rebuild {
     const std::optional<uint32_t> converter = new_.converter_of(sink), old = old_.converter_of(*origin);
     if (converter && old && old_prints_.of_group(*old) == prints_.of_group(*converter))
       change_->groups[*converter] = old;
-  }
-
-  std::set<uint32_t> old_slots_before(uint32_t group) const {
-    std::set<uint32_t> slots = past_->slots_before(group);
-    std::erase_if(slots, [this](uint32_t slot) { return slot >= slot_count(job_.graph); });
-    return slots;
   }
 
   void note_gap(uint32_t group, const PastRows::Gap& gap, const std::string& what) {
@@ -360,10 +342,19 @@ class Rebuild {
     note_reads(edges);
   }
 
+  // The backfill of the view may not have ended, so the edge takes the rest of it too.
+  void note_served(const GroupEdge& edge, const views::Definition& view) {
+    read_views_.insert(view.name);
+    const std::vector<views::Definition> views = views_of(job_.graph);
+    const auto place = static_cast<size_t>(std::ranges::find(views, view.id, &views::Definition::id) - views.begin());
+    for (OutputSpec* const output : new_.outputs_of(edge, &after_))
+      output->backfill = old_.edges_of_view(place).at(0)->output->backfill;
+  }
+
   void note_reads(const GroupEdges& edges) {
     for (const GroupEdge* edge : edges) {
       const PastRows::Way way = past_->way(*edge);
-      if (way == PastRows::Way::kServed) read_views_.insert(served_->route_of(*edge)->view.name);
+      if (way == PastRows::Way::kServed) note_served(*edge, served_->route_of(*edge)->view);
       if (way == PastRows::Way::kNone || way == PastRows::Way::kServed || !seen_.insert(edge->from).second) continue;
       GroupEdges earlier = new_.edges_into(edge->from);
       if (way != PastRows::Way::kComputed) {
@@ -500,7 +491,7 @@ class Rebuild {
     for (const GroupEdge* edge : awaits_table(task) ? new_.edges_into(group) : GroupEdges())
       gap_.has_table |= edge->is_right && !past_->gap(GroupEdges{edge}).slots.empty();
     if (is_filled) return need(group, new_.edges_into(group), name);
-    note_gap(group, {old_slots_before(group)}, name);
+    note_gap(group, {past_->lacking_slots(group)}, name);
   }
 
   const ComparedJob& job_;
@@ -535,31 +526,6 @@ std::string unmet_need(const ComparedJob& before, const Rebuild& rebuild, Histor
                                         : "");
 }
 
-Status check_slots(const ComparedJob& before, const Graph& after) {
-  if (slot_count(after) > kMaxInputs)
-    return make_error(ErrorId::kUpdateRefused,
-                      absl::StrCat("a job can have ", kMaxInputs, " inputs in its life, counting each replay as one"),
-                      {{"next", "start it over with --fresh, and with stale=delete after each table of PostgreSQL"}});
-  if (slot_count(after) > slot_count(before.graph) && after.sources.size() > 1)
-    return update_refused("a job in which several tasks read the input can neither gain an input nor replay one");
-  return Ok();
-}
-
-Status check_reading(const ComparedJob& before, const Origins& inputs, const InputChanges& changes,
-                     const Graph& after) {
-  const auto form_of = [](const Graph& graph, size_t input) {
-    const std::vector<OperatorSpecPtr>& chain = chain_of(graph.tasks[0], input);
-    return chain.empty() ? "" : reading_form(*chain[0]);
-  };
-  for (size_t input = 0; input < inputs.size(); ++input) {
-    if (!inputs[input] || form_of(before.graph, *inputs[input]) == form_of(after, input)) continue;
-    const auto replayed = changes.replayed.find(slot_of_input(before.graph, *inputs[input]));
-    if (replayed == changes.replayed.end() || !replayed->second.has_other_files)
-      return update_refused("the columns or the format of the source would be read differently");
-  }
-  return Ok();
-}
-
 // An input that replaces another may have the same rows.
 Status check_replaced_inputs(const ComparedJob& before, const JobIdentity& identity, const Rebuild& rebuild,
                              const Origins& inputs) {
@@ -568,53 +534,6 @@ Status check_replaced_inputs(const ComparedJob& before, const JobIdentity& ident
     if (std::ranges::count(inputs, std::optional(old)) == 0) dropped.insert(slot_of_input(before.graph, old));
   if (std::ranges::count(inputs, std::optional<uint32_t>()) == 0 || rebuild.check_replay(dropped).ok()) return Ok();
   return check_same_ends(before.identity, identity);
-}
-
-void list_inputs(const ComparedJob& before, const JobIdentity& identity, const Graph& after, JobChange* change) {
-  const auto list = [change](const std::string& verb, const std::string& name, const char* rest) {
-    if (!absl::EndsWith(name, ":idle")) change->lines.push_back(verb + name + rest);
-  };
-  for (size_t input = 0; input < after.inputs(); ++input) {
-    if (slot_of_input(after, input) < slot_count(before.graph)) continue;
-    const std::string name = input_name(identity, input);
-    change->inputs[input] ? list("read ", name, " again") : list("add the input ", name, "");
-  }
-  for (uint32_t old = 0; old < before.graph.inputs(); ++old)
-    if (std::ranges::count(change->inputs, std::optional(old)) == 0)
-      list("drop the input ", input_name(before.identity, old), "");
-}
-
-// Also notes the replayed inputs in *change, and warns of the rows that they have lost.
-StatusOr<InputChanges> examine_inputs(const ComparedJob& before, const ChangeOptions& options, const Graph& after,
-                                      JobChange* change) {
-  InputChanges changes;
-  for (size_t old = 0; old < before.graph.inputs(); ++old)
-    changes.age_micros = std::max(
-        changes.age_micros, (options.wall_ns - (before.graph.source_of(old).dates.first_start + 1) * kSecond) / 1000);
-  for (uint32_t slot = 0; slot < slot_count(before.graph); ++slot) changes.names[slot] = name_of_slot(before, slot);
-  for (size_t input = 0; input < after.inputs(); ++input) {
-    const std::optional<uint32_t> old = change->inputs[input];
-    if (!old) continue;
-    const uint32_t slot = slot_of_input(before.graph, *old);
-    changes.next_slots[slot] = slot_of_input(after, input);
-    if (changes.next_slots[slot] == slot) continue;
-    RS_ASSIGN_OR_RETURN(remaining, options.examine ? options.examine(input, slot) : RemainingInput());
-    if (std::ranges::count(before.graph.tasks[0].missed_slots, slot) > 0) {
-      remaining.missing = changes.names[slot] + " lacks the rows from before the restore with --restart-input";
-      remaining.has_current_rows = false;
-    }
-    if (!remaining.missing.empty() && !remaining.has_current_rows)
-      change->warnings.push_back("the replay reads what is there now: " + remaining.missing);
-    changes.replayed[slot] = std::move(remaining);
-    change->replayed.insert(input);
-  }
-  return changes;
-}
-
-bool has_finite_input(const Graph& graph, const std::set<uint32_t>& slots) {
-  for (size_t input = 0; input < graph.inputs(); ++input)
-    if (!graph.source_of(input).endless && slots.contains(slot_of_input(graph, input))) return true;
-  return false;
 }
 
 struct PlannedRebuild {
@@ -670,6 +589,53 @@ StatusOr<PlannedRebuild> plan_rebuild(const ComparedJob& before, const JobIdenti
   }
 }
 
+// V8: returns nothing unless the update needs earlier rows, and backfills supply them all. A result that exists gives
+// up a part of its history only if the user has asked for the data.
+std::optional<PlannedRebuild> plan_backfill(const ComparedJob& before, const JobIdentity& identity,
+                                            ChangeOptions options, Graph* after) {
+  options.backfilled = slots_with_history(before.graph, *after);
+  const History given = std::exchange(options.history, History::kReplay);
+  if (given == History::kAsk)
+    for (const uint32_t slot : slots_of_late_views(before.graph)) options.backfilled.erase(slot);
+  if (given == History::kFromNow || options.backfilled.empty() || !options.unreadable_inputs.empty())
+    return std::nullopt;
+  const Origins inputs = match_inputs(before.identity, identity);
+  JobChange change{.stages = std::vector<std::optional<size_t>>(identity.stages.size()), .inputs = inputs};
+  assign_slots(before.graph, inputs, {}, after);
+  Rebuild rebuild(before, identity, options, after);
+  if (!check_slots(before, *after).ok() || !rebuild.plan(&change).ok() || !rebuild.gap().slots.empty() ||
+      !rebuild.gap().missed.empty() || !check_replaced_inputs(before, identity, rebuild, inputs).ok())
+    return std::nullopt;
+  options.backfilled = add_backfills(before.graph, change.groups, options.backfilled, after);
+  if (options.backfilled.empty()) return std::nullopt;
+  const StatusOr<InputChanges> changes = examine_inputs(before, options, *after, &change);
+  if (!changes.ok() || !check_reading(before, inputs, {}, *after).ok()) return std::nullopt;
+  for (const auto& [slot, remaining] : changes->replayed) {
+    const bool is_whole = remaining.missing.empty();
+    if (remaining.has_other_files || (!is_whole && given == History::kAsk && rebuild.changes_results()))
+      return std::nullopt;
+    set_backfill_config(slot, remaining.config, after);
+    change.notices.push_back(absl::StrCat(
+        "backfill from ", changes->names.at(slot),
+        is_whole ? ", which has all rows since the job began to read it" : ", as far back as it reaches now"));
+  }
+  std::ranges::copy(change.notices, std::back_inserter(change.lines));
+  return PlannedRebuild{change, "", lost_history(rebuild.unnamed_results(), *changes), false, changes->replayed};
+}
+
+StatusOr<PlannedRebuild> plan_with_history(const ComparedJob& before, const JobIdentity& identity,
+                                           const ChangeOptions& options, Graph* after) {
+  Graph backfilled = *after;
+  StatusOr<PlannedRebuild> rebuild = plan_rebuild(before, identity, options, after);
+  // What the job holds is preferred, because the source may have lost rows.
+  if (options.history == History::kAsk && rebuild.ok() && rebuild->need.empty() && rebuild->losses.empty())
+    return rebuild;
+  std::optional<PlannedRebuild> backfill = plan_backfill(before, identity, options, &backfilled);
+  if (!backfill) return rebuild;
+  *after = std::move(backfilled);
+  return *std::move(backfill);
+}
+
 // Each other choice is planned, so that the advice names only those that work, together with what they lose.
 StatusOr<std::vector<std::string>> other_choices(const ComparedJob& before, const JobIdentity& identity,
                                                  ChangeOptions options, const Graph& planned, bool may_lose) {
@@ -680,7 +646,7 @@ StatusOr<std::vector<std::string>> other_choices(const ComparedJob& before, cons
     if (history == given) continue;
     options.history = history;
     Graph graph = planned;
-    const StatusOr<PlannedRebuild> trial = plan_rebuild(before, identity, options, &graph);
+    const StatusOr<PlannedRebuild> trial = plan_with_history(before, identity, options, &graph);
     obstacle.Update(trial.status());
     if (!trial.ok() || !trial->need.empty() || trial->skips_finite_input || (!may_lose && !trial->losses.empty()))
       continue;
@@ -696,7 +662,7 @@ StatusOr<std::vector<std::string>> other_choices(const ComparedJob& before, cons
 StatusOr<JobChange> rebuild_job(const ComparedJob& before, const JobIdentity& identity, const ChangeOptions& options,
                                 Graph* after) {
   const Graph planned = *after;
-  RS_ASSIGN_OR_RETURN(rebuild, plan_rebuild(before, identity, options, after));
+  RS_ASSIGN_OR_RETURN(rebuild, plan_with_history(before, identity, options, after));
   if (!rebuild.need.empty()) {
     RS_ASSIGN_OR_RETURN(choices, other_choices(before, identity, options, planned, true));
     return make_error(ErrorId::kUpdateRefused, rebuild.need, {{"next", absl::StrJoin(choices, "; or ")}});
@@ -707,13 +673,13 @@ StatusOr<JobChange> rebuild_job(const ComparedJob& before, const JobIdentity& id
   JobChange& change = rebuild.change;
   for (const std::string& loss : rebuild.losses) change.warnings.push_back("this update changes " + loss);
   change.changes_views = views_of(before.graph) != views_of(*after);
+  change.reads_history = reads_history(before.graph, *after);
   list_inputs(before, identity, *after, &change);
   list_limits(before.graph, *after, &change.lines);
   if (change.lines.empty()) change.lines.emplace_back("keep all states, and change only the plan");
   change.rebuilds = true;
-  return with_filled_joins(before.graph, *after, std::move(change));
+  return with_kept_states(before.graph, options, std::move(change), after);
 }
-
 }  // namespace
 
 bool rebuilds_states(const ComparedJob& job) {
@@ -789,7 +755,6 @@ StatusOr<JobChange> continue_job(const ComparedJob& before, const JobIdentity& i
   const GroupGraph old_groups(before.graph), groups(*after);
   RS_RETURN_IF_ERROR(continue_gates(old_groups, groups, options.layout, &change.groups, after));
   continue_missed_slots(old_groups, groups, change.groups, after);
-  return with_filled_joins(before.graph, *after, std::move(change));
+  return with_kept_states(before.graph, options, std::move(change), after);
 }
-
 }  // namespace rs

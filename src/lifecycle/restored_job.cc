@@ -262,8 +262,11 @@ StatusOr<std::vector<std::optional<uint32_t>>> continue_stages(const RestoredJob
   if (old.restarts_input) note_restarted_inputs(graph);
   continue_clocks(old.graph, change->groups, 0, graph);
   const std::vector<TaskId> starts = group_starts(*graph);
-  for (size_t group = 0; group < starts.size(); ++group)
-    if (graph->tasks[starts[group].value].sink) change->groups[group].reset();
+  for (size_t group = 0; group < starts.size(); ++group) {
+    std::optional<uint32_t>& origin = change->groups[group];
+    const bool has_backlog = origin && keeps_backlog(old.graph.tasks[group_starts(old.graph)[*origin].value]);
+    if (graph->tasks[starts[group].value].sink && !has_backlog) origin.reset();
+  }
   return std::move(change->groups);
 }
 }  // namespace rs

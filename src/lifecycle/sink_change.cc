@@ -130,6 +130,7 @@ void list_limits(const Graph& before, const Graph& after, std::vector<std::strin
   list("--max-line", before.max_line_bytes, after.max_line_bytes, " bytes", "the default");
   list("--memory", before.memory_bytes, after.memory_bytes, " bytes", "the default");
   list("--latency", before.latency_ms, after.latency_ms, " ms", "the default");
+  list("--backlog", before.backlog_bytes, after.backlog_bytes, " bytes", "the default");
   list("--batch-timeout", from.timeout_ms, to.timeout_ms, " ms", "the default");
   list("--program-memory", from.memory_bytes, to.memory_bytes, " bytes", "the default");
   list("--program-processes", from.processes, to.processes, "", "the default");

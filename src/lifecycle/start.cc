@@ -6,6 +6,7 @@
 #include "engine/circuit/members.h"
 #include "engine/errors/added_quarantine.h"
 #include "lifecycle/rebuild.h"
+#include "plan/lowering/isolation.h"
 #include "plan/lowering/table_layouts.h"
 #include "plan/stored/stored_plan.h"
 
@@ -25,6 +26,7 @@ StatusOr<JobPlan> plan_start(const JobSpec& job, const std::vector<ResolvedInput
   RS_ASSIGN_OR_RETURN(plan, plan_job(job, inputs, options));
   Graph& graph = plan.segments[0];
   graph.latency_ms = options.latency_ms;
+  graph.backlog_bytes = options.backlog_bytes;
   for (size_t input = 0; input < inputs.size(); ++input) {
     SourceBinding& source = input == 0 ? graph.source : graph.joined[input - 1].source;
     const bool quarantines = source.quarantines;  // An update may change it, although the input stays.
@@ -40,8 +42,14 @@ StatusOr<JobPlan> plan_start(const JobSpec& job, const std::vector<ResolvedInput
     if (earlier.replaces_tasks) {
       keep_table_layouts(stored.graph, same_inputs, &graph);
       // The job has the same stages, and so the same tasks. Their logs lack the rows that the stored plan leaves out.
-      for (size_t id = 0; id < std::min(graph.tasks.size(), stored.graph.tasks.size()); ++id)
+      for (size_t id = 0; id < std::min(graph.tasks.size(), stored.graph.tasks.size()); ++id) {
         graph.tasks[id].unstored_sides = stored.graph.tasks[id].unstored_sides;
+        graph.tasks[id].backfills = stored.graph.tasks[id].backfills;
+        for (size_t out = 0; out < std::min(graph.tasks[id].outputs.size(), stored.graph.tasks[id].outputs.size());
+             ++out)
+          graph.tasks[id].outputs[out].backfill = stored.graph.tasks[id].outputs[out].backfill;
+        if (keeps_backlog(stored.graph.tasks[id])) add_backlog(TaskId(static_cast<uint32_t>(id)), &graph);
+      }
     } else {
       use_stored_tasks(std::move(stored.graph), &graph);
     }

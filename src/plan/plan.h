@@ -84,6 +84,7 @@ struct PlanOptions {
 
   // Only plan_start() reads the following members.
   uint64_t latency_ms = 0;                 // See Graph.
+  uint64_t backlog_bytes = 0;              // The same.
   bool skip_missing = false;               // See SourceBinding.
   std::string added_quarantine = {};       // The file of a quarantine that the job gained after its first start.
   bool quarantines_rejected_rows = false;  // The quarantine also takes the rows that a sink rejects.

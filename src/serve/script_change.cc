@@ -7,6 +7,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "api/json.h"
 #include "api/status_file.h"
@@ -14,6 +16,7 @@
 #include "base/fields.h"
 #include "io/real/real.h"
 #include "pgwire/replies.h"
+#include "sql/compile.h"
 
 namespace rs::serve {
 template <class Fields>
@@ -44,7 +47,8 @@ StatusOr<UpdateReport> report_in(const Json& answer) {
     return make_error(row != nullptr ? row->id : ErrorId::kUpdateRefused, text_of_member(error, "message"), details);
   }
   return UpdateReport{answer.value("changes", std::vector<std::string>()),
-                      answer.value("warnings", std::vector<std::string>()), answer.value("changes_views", false)};
+                      answer.value("warnings", std::vector<std::string>()), answer.value("changes_views", false),
+                      answer.value("reads_history", false), answer.value("notices", std::vector<std::string>())};
 }
 
 // A request that has been answered stays until it is removed here, so that `run` does not take that for a cancellation.
@@ -110,37 +114,11 @@ StatusOr<std::unique_ptr<io::File>> wait_for_turn(const Database& database) {
   }
 }
 
-// Returns a warning for each view that cannot be filled, or nothing if it is worth waiting for one of them. A status
-// from before `since_wall_ns` may describe the previous script.
-StatusOr<std::optional<std::vector<std::string>>> unfilled_views(const Database& database, views::Snapshot* snapshot,
-                                                                 int64_t since_wall_ns) {
-  std::vector<std::string> warnings;
-  if (snapshot->header().is_filled && snapshot->header().unfilled.empty()) return warnings;
-  RS_ASSIGN_OR_RETURN(definitions, snapshot->definitions());
-  const JobStatus status = database.read_status();
-  for (size_t view = 0; view < definitions.size(); ++view) {
-    if (snapshot->header().has_filled(view) || definitions[view].name == views::kIdleView) continue;
-    const std::optional<std::string> warning = unfillable_warning(status.parts, definitions[view].name);
-    if (!warning || status.wall_ns < since_wall_ns) return std::nullopt;
-    warnings.push_back(*warning);
-  }
-  return warnings;
-}
-
-// A view that reads a new input is filled only when that has been read.
-Status wait_for_other_views(Database* database, uint64_t catalog, UpdateReport* report) {
-  for (std::optional<int64_t> shown_wall_ns;; io::nap_ns(kChangePollNs)) {
-    if (!database->check_time().ok())
-      return pgwire::sql_error(ErrorId::kQueryLimit, "57014",
-                               "the change has been made, but its views are still being filled");
+Status wait_for_catalog(Database* database, uint64_t former) {
+  for (;; io::nap_ns(kChangePollNs)) {
+    RS_RETURN_IF_ERROR(database->check_time());
     RS_ASSIGN_OR_RETURN(snapshot, database->snapshot());
-    if (snapshot->header().catalog == catalog) continue;
-    if (!shown_wall_ns) shown_wall_ns = database->deps().clock->wall_ns();
-    RS_ASSIGN_OR_RETURN(warnings, unfilled_views(*database, snapshot.get(), *shown_wall_ns));
-    if (!warnings) continue;
-    for (const std::string& warning : *warnings)  // On a cluster, `rainstorm update` has given it too.
-      if (std::ranges::count(report->warnings, warning) == 0) report->warnings.push_back(warning);
-    return Ok();
+    if (snapshot->header().catalog != former) return Ok();
   }
 }
 
@@ -153,6 +131,126 @@ void wait_for_other_script(Database* database) {
     if (!snapshot.ok() || Catalog::version_of(snapshot->get()) != database->catalog().version) return;
   }
 }
+
+StatusOr<UpdateReport> ask_job(const Database& database, const ScriptChange& change) {
+  return database.deps().update_command.empty() ? ask_run(database, change) : ask_cluster(database, change);
+}
+
+// The views that a change has created or rebuilt. Those that read an input are filled after it has taken effect.
+class NewViews {
+ public:
+  NewViews(Database* database, UpdateReport* report) : database_(*database), report_(*report) {}
+
+  // The catalog of the connection must be the one from before the change. Other connections may make changes, and so
+  // drop these views, as soon as the new catalog is known.
+  Status await(std::unique_ptr<io::File> turn, bool has_other_statements) {
+    Status waited = wait_for_catalog(&database_, database_.catalog().version_of_views);
+    if (is_interrupted(waited) && report_.reads_history) database_.begin_statement(kCatalogPatienceNs);
+    if (const Status found = find(); !found.ok()) return is_interrupted(found) ? still_filling() : found;
+    turn.reset();
+    if (waited.ok()) waited = await_fill();
+    if (!report_.reads_history || (!waited.ok() && !is_interrupted(waited)))
+      return is_interrupted(waited) ? still_filling() : waited;
+    const auto failed = std::ranges::find_if(views_, [](const View& view) { return view.is_created && !view.error.empty(); });
+    if (waited.ok() && failed == views_.end()) return warn_of_errors();
+    const bool is_dropped = drop_created().ok();
+    const char* const rest = has_other_statements ? "; the other changes of its transaction have taken effect" : "";
+    if (!waited.ok() && !is_dropped) return still_filling();
+    if (!waited.ok())
+      return pgwire::sql_error(ErrorId::kQueryLimit, "57014", absl::StrCat("the statement has been interrupted, and its views were not created", rest));
+    return make_error(ErrorId::kViewError,
+        absl::StrCat("the view ", failed->name, is_dropped ? " was not created: " : " has no result: ", failed->error, rest),
+        {{"next", "write a query that accepts that row, as try_cast and nullif(divisor, 0) do"}});
+  }
+
+ private:
+  static constexpr int64_t kCatalogPatienceNs = 10 * kSecond;
+  struct View {
+    uint64_t id = 0;
+    std::string name;
+    bool is_created = false;  // It replaces none.
+    std::string error = {};
+  };
+
+  static bool is_interrupted(const Status& status) { return error_id(status) == ErrorId::kQueryLimit; }
+  static Status still_filling() {
+    return pgwire::sql_error(ErrorId::kQueryLimit, "57014", "the change has been made, but its views are still being filled");
+  }
+
+  Status find() {
+    RS_RETURN_IF_ERROR(wait_for_catalog(&database_, database_.catalog().version_of_views));
+    RS_ASSIGN_OR_RETURN(snapshot, database_.snapshot());
+    RS_ASSIGN_OR_RETURN(definitions, snapshot->definitions());
+    const std::vector<views::Definition>& former = database_.catalog().views;
+    for (const views::Definition& view : definitions) {
+      if (view.name == views::kIdleView || std::ranges::count(former, view.id, &views::Definition::id) > 0) continue;
+      const auto is_replaced = [&view](const views::Definition& old) { return old.name == view.name || old.id == view.replaces; };
+      views_.push_back({view.id, view.name, std::ranges::none_of(former, is_replaced)});
+    }
+    return Ok();
+  }
+
+  // Returns a warning for each view that cannot be filled, or nothing if it is worth waiting for one of them. A status
+  // from before `since_wall_ns` may describe the previous script.
+  StatusOr<std::optional<std::vector<std::string>>> look(int64_t since_wall_ns) {
+    RS_ASSIGN_OR_RETURN(snapshot, database_.snapshot());
+    RS_ASSIGN_OR_RETURN(definitions, snapshot->definitions());
+    std::vector<std::string> warnings;
+    for (size_t place = 0; place < definitions.size(); ++place) {
+      const auto view = std::ranges::find(views_, definitions[place].id, &View::id);
+      if (view == views_.end()) continue;
+      view->error = snapshot->header().errors.at(place);
+      if (snapshot->header().has_filled(place)) continue;
+      const JobStatus status = database_.read_status();
+      const std::optional<std::string> warning = unfillable_warning(status.parts, definitions[place].name);
+      if (!warning || status.wall_ns < since_wall_ns) return std::nullopt;
+      warnings.push_back(*warning);
+    }
+    return warnings;
+  }
+
+  Status await_fill() {
+    for (const int64_t shown_wall_ns = database_.deps().clock->wall_ns();; io::nap_ns(kChangePollNs)) {
+      RS_RETURN_IF_ERROR(database_.check_time());
+      RS_ASSIGN_OR_RETURN(warnings, look(shown_wall_ns));
+      if (!warnings) continue;
+      for (const std::string& warning : *warnings)  // On a cluster, `rainstorm update` has given it too.
+        if (std::ranges::count(report_.warnings, warning) == 0) report_.warnings.push_back(warning);
+      return Ok();
+    }
+  }
+
+  Status warn_of_errors() {
+    for (const View& view : views_)
+      if (!view.error.empty()) report_.warnings.push_back("the view " + view.name + " has no result: " + view.error);
+    return Ok();
+  }
+
+  // CASCADE takes the plain views of the same change along. It could also take a view that the change has replaced.
+  Status drop_created() {
+    const char* const ending = std::ranges::all_of(views_, &View::is_created) ? "\" CASCADE;\n" : "\";\n";
+    std::string drops;
+    for (const View& view : views_)
+      if (view.is_created)
+        drops.insert(0, "DROP MATERIALIZED VIEW IF EXISTS \"" + absl::StrReplaceAll(view.name, {{"\"", "\"\""}}) + ending);
+    if (drops.empty()) return still_filling();
+    database_.begin_statement(kNever);
+    const StatusOr<std::unique_ptr<io::File>> turn = wait_for_turn(database_);
+    RS_RETURN_IF_ERROR(turn.status());
+    RS_RETURN_IF_ERROR(database_.refresh());
+    RS_ASSIGN_OR_RETURN(report, ask_job(database_, {.statements = drops}));
+    return report.changes_views ? wait_for_catalog(&database_, database_.catalog().version_of_views) : Ok();
+  }
+
+  Database& database_;
+  UpdateReport& report_;
+  std::vector<View> views_;
+};
+
+bool has_several_statements(std::string_view text) {
+  const auto has_words = [](std::string_view part) { return part.find_first_not_of("; \t\r\n") != std::string_view::npos; };
+  return std::ranges::count_if(sql::split_statements(text), has_words) > 1;
+}
 }  // namespace
 
 StatusOr<UpdateReport> change_script(Database* database, const std::string& statements, bool only_plans) {
@@ -161,14 +259,11 @@ StatusOr<UpdateReport> change_script(Database* database, const std::string& stat
                       {{"next", database->deps().update_command.empty()
                                     ? "use the password in the URL that --listen prints"
                                     : "use a token that was created without --read-only and --views"}});
-  const StatusOr<std::unique_ptr<io::File>> turn = wait_for_turn(*database);
-  RS_RETURN_IF_ERROR(turn.status());
+  RS_ASSIGN_OR_RETURN(turn, wait_for_turn(*database));
   RS_RETURN_IF_ERROR(database->refresh());
-  const ScriptChange change{.statements = statements, .only_plans = only_plans};
-  RS_ASSIGN_OR_RETURN(
-      report, database->deps().update_command.empty() ? ask_run(*database, change) : ask_cluster(*database, change));
+  RS_ASSIGN_OR_RETURN(report, ask_job(*database, {.statements = statements, .only_plans = only_plans}));
   if (report.changes_views && !only_plans)
-    RS_RETURN_IF_ERROR(wait_for_other_views(database, database->catalog().version_of_views, &report));
+    RS_RETURN_IF_ERROR(NewViews(database, &report).await(std::move(turn), has_several_statements(statements)));
   const std::string words = absl::AsciiStrToLower(statements);
   if (!report.changes_views && !only_plans &&
       (absl::StrContains(words, "create") || absl::StrContains(words, "rename")))
@@ -186,8 +281,11 @@ void answer_change(const std::string& views, uint64_t id, const StatusOr<UpdateR
                    io::Directory* directory) {
   Json answer = {{"id", id}};
   if (outcome.ok()) {
-    answer.update(
-        {{"changes", outcome->changes}, {"warnings", outcome->warnings}, {"changes_views", outcome->changes_views}});
+    answer.update({{"changes", outcome->changes},
+                   {"warnings", outcome->warnings},
+                   {"changes_views", outcome->changes_views},
+                   {"reads_history", outcome->reads_history},
+                   {"notices", outcome->notices}});
   } else {
     const ErrorReport report = report_of(outcome.status());
     Json& error = answer["error"] = {{"code", "RS" + std::to_string(report.row->number)}, {"message", report.message}};

@@ -99,6 +99,8 @@ Status Session::add_change(const SessionChange& change) {
 Status Session::make_changes() {
   if (changes_.empty()) return Ok();
   RS_ASSIGN_OR_RETURN(report, change_script(&database_, std::exchange(changes_, {}), false));
+  for (const std::string& notice : report.notices)
+    put_texts([&notice](std::string* out) { pgwire::put_notice("NOTICE", notice, out); });
   for (const std::string& warning : report.warnings)
     put_texts([&warning](std::string* out) { pgwire::put_notice("WARNING", warning, out); });
   return Ok();

@@ -299,7 +299,8 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
     if (number != boot_number_ || !up() || found == lives_.end()) return;
     found->second->started = true;
     process_->runner->start(found->second->task.get(), name_of(end));
-    if (draining_ && end.first == job_.graph.sources[0]) tell_drain();
+    if (draining_ && (end.first == job_.graph.sources[0] || keeps_backlog(job_.graph.tasks[end.first.value])))
+      tell_drain();
   });
 }
 
@@ -343,6 +344,8 @@ void EngineHost::leave() {
 void EngineHost::tell_drain() {
   const TaskId pacer = job_.graph.sources[0];
   network_.tell({pacer, current(pacer)}, Drain{});
+  for (const TaskId id : job_.mortal)
+    if (keeps_backlog(job_.graph.tasks[id.value])) network_.tell({id, current(id)}, Drain{});
 }
 
 void EngineHost::left() {
@@ -444,7 +447,8 @@ void EngineHost::check_bounds(const Endpoint& end, Life* life) {
   }
   // A DURABLE task begins with what its log holds, until its receivers say what they have. A source keeps nothing that
   // it has sent.
-  const TaskKind kind = job_.graph.tasks[end.first.value].kind;
+  const TaskSpec& spec = job_.graph.tasks[end.first.value];
+  const TaskKind kind = keeps_backlog(spec) ? TaskKind::kDurable : spec.kind;
   const Outbox& outbox = life->task->outbox();
   if (kind == TaskKind::kSource || !inbox.started()) return;
   if (!life->base) life->base = outbox.base();

@@ -11,6 +11,7 @@
 #include "operators/aggregate/aggregate.h"
 #include "operators/project/by/by.h"
 #include "operators/registry.h"
+#include "plan/lowering/isolation.h"
 #include "sim/faulty_operators.h"
 #include "sim/row_folds.h"
 #include "sim/sim_parquet.h"
@@ -66,6 +67,7 @@ class Builder {
       if (mortal) job_.mortal.insert(job_.mortal.end(), groups_[s].begin(), groups_[s].end());
     }
     for (const EdgeSpec& edge : workload_.edges) connect(edge);
+    if (workload_.knobs.contains("backlog_bytes")) keep_backlogs(knob("backlog_bytes"), &job_.graph);
     check_rows();
     add_outputs(files);
     connect_parquet_sinks(&job_);
@@ -353,6 +355,15 @@ class Builder {
 
 bool Job::rejects(const std::string& output, std::string_view lines) const {
   return checked_outputs.contains(output) && lines.find(kRejectedWord) != std::string_view::npos;
+}
+
+void keep_backlogs(uint64_t bytes, Graph* graph) {
+  graph->backlog_bytes = bytes;
+  for (uint32_t id = 0; id < graph->tasks.size() && bytes > 0; ++id) {
+    const TaskSpec& task = graph->tasks[id];
+    if (task.sink && task.sink->mode == SinkMode::kToken && !task.sink->refused) add_backlog(TaskId(id), graph);
+  }
+  if (bytes > 0) graph->policy.tick_ns = 0;  // The job ends with its input.
 }
 
 Job make_job(const Workload& workload, io::SimWorld* world) { return Builder(workload, world).build(); }

@@ -72,4 +72,5 @@ struct Job {
 };
 
 Job make_job(const Workload& workload, io::SimWorld* world);
+void keep_backlogs(uint64_t bytes, Graph* graph);  // See the knob `backlog_bytes`.
 }  // namespace rs::sim

@@ -36,7 +36,8 @@ const std::map<std::string, Range>& knob_table() {
       {"schemas", {0, 0}},           // 1: the topics hold Avro, and their lines are JSON.
       {"late_channel",
        {0, 0}},  // 1: the quarantine gets its channel from the sink only after a row has failed the job.
-      // Only for a workload that names queries.
+      {"backlog_bytes", {0, 0}},   // Unless it is 0, each sink with tokens keeps a backlog of this size.
+                                   // Only for a workload that names queries.
       {"rows", {5, 40}},           // The most in one partition.
       {"idle_ms", {5, 60}},        // Of followed logs.
       {"first_stages", {0, 0}},    // Programs and `dedup` before the query.
@@ -46,6 +47,7 @@ const std::map<std::string, Range>& knob_table() {
       // Only for `input = changes`, which also uses `state_bytes`.
       {"views", {0, 0}},           // 1: all sinks are views.
       {"failing_tables", {0, 0}},  // 1: the job of changes/failing_tables.h.
+      {"backfills", {0, 0}},       // 1: an update of that job adds a view of the first log.
       {"circuits", {0, 0}},        // 1: most plans have a circuit, which is at times cut at random.
       {"chained_joins", {0, 0}},   // 1: the query begins with a join of three inputs that change.
       {"updates", {0, 0}},  // 1: a rescale also changes the query, which may have a step that fails for some rows.

@@ -224,6 +224,7 @@ void TaskProcess::Parts::start_fill() {
     setup.scratch =
         scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, TaskId(0), start_, deps_))).get();
   setup.woken = [this] { woken_ = true; };
+  setup.warn = [this](const std::string& text) { task_noted(TaskId(0), text); };
   fill_.emplace(std::move(setup));
 }
 
@@ -502,7 +503,7 @@ Epoch TaskProcess::Parts::committed() const {
     const auto* const source = dynamic_cast<const SourceTask*>(member.task.get());
     least = std::min(least, source != nullptr ? source->reported_epoch() : member.committed);
     // A sink's log is deleted after a layout change, so an epoch counts only once that log owes nothing (L6, E21).
-    if (delivers_later(spec) || (spec.sink && !spec.outputs.empty()))
+    if (delivers_later(spec) || keeps_backlog(spec) || (spec.sink && !spec.outputs.empty()))
       least = std::min(least, Epoch(member.task->counters().settled.get()));
   }
   return least;
@@ -525,6 +526,7 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
     task.duplicates_rejected = member.duplicates;
     task.outage = member.outage;
     for (InputSymptoms& input : task.symptoms.inputs) input.stop = programs_.redact(input.stop);
+    if (task.symptoms.backlog) task.symptoms.backlog->failure = programs_.redact(task.symptoms.backlog->failure);
     task.symptoms.top_key = programs_.redact_shortened(task.symptoms.top_key);
     for (const TaskId other : members_of(job_.graph, id))
       if (other != id) add_member_counters(other, member.task->counters_of(other), now_ns, &report);

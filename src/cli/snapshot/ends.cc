@@ -12,6 +12,7 @@
 #include "embedded/external_ends.h"
 #include "embedded/source_facts.h"
 #include "format/table/record_view.h"
+#include "lifecycle/log_copy.h"
 #include "plan/sample/cluster_table.h"
 
 namespace rs {
@@ -39,7 +40,9 @@ StatusOr<std::optional<uint64_t>> measure_output(const SinkSpec& sink, const Job
     if (!connector.is_linked(access.libraries)) return not_linked(sink.scheme);
     if (connector.measure == nullptr) return std::nullopt;
     RS_ASSIGN_OR_RETURN(url, parse_url(sink.scheme, sink.path));
-    return connector.measure({.url = url, .settings = sink.settings}, access);
+    StatusOr<std::optional<uint64_t>> size = connector.measure({.url = url, .settings = sink.settings}, access);
+    const bool may_be_down = sink.connector().rejects_rows && ends.job.any_sink(&SinkSpec::is_view);  // See I5.
+    return may_be_down && error_id(size.status()) == ErrorId::kServerAway ? std::nullopt : size;
   }
   if (sink.is_view()) return 0;
   if (!sink.on_cluster())
@@ -131,6 +134,21 @@ std::string output_label(const SinkSpec& sink) {
   return sink.is_stdout() ? "standard output" : sink.scheme + ":" + sink.path;
 }
 
+// The output of such a sink may have got some of these rows just before the job stopped.
+StatusOr<bool> has_waiting_rows(const Snapshot& snapshot) {
+  std::map<uint32_t, std::vector<std::string>> backlogs;
+  for (const LogPart& part : snapshot.job.logs) {
+    if (!keeps_backlog(snapshot.job.graph.tasks.at(part.task))) continue;
+    RS_ASSIGN_OR_RETURN(bytes, snapshot.read(part.name));
+    backlogs[part.task].push_back(std::move(bytes));
+  }
+  for (const auto& [task, parts] : backlogs) {
+    RS_ASSIGN_OR_RETURN(rows, waiting_rows(parts));
+    if (rows > 0) return true;
+  }
+  return false;
+}
+
 Status output_advanced(const Snapshot& snapshot, const SinkSpec& sink, const std::string& how) {
   return make_error(ErrorId::kOutputAdvanced, output_label(sink) + " " + how,
                     {{"snapshot", "of " + snapshot.label + ", taken at " + snapshot.taken},
@@ -204,6 +222,7 @@ StatusOr<std::vector<std::string>> check_outputs_unchanged(const Snapshot& snaps
   RS_ASSIGN_OR_RETURN(sizes, measure_outputs(ends));
   if (sizes.size() != snapshot.outputs.size())
     return snapshot_refused("this job has other branches than the snapshot's job", "continue the job as it was");
+  RS_ASSIGN_OR_RETURN(has_backlog, has_waiting_rows(snapshot));
   std::vector<std::string> warnings;
   for (size_t i = 0; i < sizes.size(); ++i) {
     const SinkSpec& sink = ends.job.sink_of(ends.job.sinks()[i]);
@@ -211,12 +230,14 @@ StatusOr<std::vector<std::string>> check_outputs_unchanged(const Snapshot& snaps
     if (now == 0U && (before != 0U || sink.is_stdout()))
       warnings.push_back(output_label(sink) + " is empty, and gets only the rows after the snapshot of " +
                          snapshot.taken);
-    if (now == 0U || (snapshot.is_exact && now == before)) continue;
-    const std::string how = now && before && *now < *before
-                                ? "is smaller than the output was at the snapshot, so rows may be missing or repeated"
-                            : snapshot.is_exact
-                                ? "has changed since the snapshot, so rows would be repeated"
-                                : "may have rows from after the snapshot, which was taken without --stop";
+    const bool was_behind = has_backlog && sink.is_external() && sink.connector().rejects_rows && now.has_value();
+    if (now == 0U || (snapshot.is_exact && now == before && !was_behind)) continue;
+    const std::string how =
+        now && before && *now < *before
+            ? "is smaller than the output was at the snapshot, so rows may be missing or repeated"
+        : was_behind && snapshot.is_exact ? "may have some of the rows that were waiting for it at the snapshot"
+        : snapshot.is_exact               ? "has changed since the snapshot, so rows would be repeated"
+                                          : "may have rows from after the snapshot, which was taken without --stop";
     if (!may_repeat) return output_advanced(snapshot, sink, how);
     warnings.push_back(output_label(sink) + " " + how);
   }

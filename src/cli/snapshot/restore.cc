@@ -18,9 +18,9 @@
 namespace rs {
 namespace {
 constexpr const char* kRestoredRequirements = "snapshot-requirements.txt";
-constexpr const char* kInheritedOptions[] = {"--emit",          "--rate",           "--on-error",
-                                             "--max-line",      "--memory",         "--latency",
-                                             "--batch-timeout", "--program-memory", "--program-processes"};
+constexpr const char* kInheritedOptions[] = {
+    "--emit",    "--rate",    "--on-error",      "--max-line",       "--memory",
+    "--latency", "--backlog", "--batch-timeout", "--program-memory", "--program-processes"};
 
 // A snapshot creates files only below the working directory, and never replaces one.
 Status restore_file(const SnapshotFile& file, const std::string& bytes, const CommandOptions& options,

@@ -216,6 +216,7 @@ std::map<std::string, std::string> options_of_graph(const Graph& graph, bool emi
   add("--max-line", graph.max_line_bytes == kDefaultLineLimitBytes ? 0 : graph.max_line_bytes, "B");
   add("--memory", graph.memory_bytes, "B");
   add("--latency", graph.latency_ms, "ms");
+  add("--backlog", graph.backlog_bytes, "B");
   add("--batch-timeout", graph.program_limits.timeout_ms, "ms");
   add("--program-memory", graph.program_limits.memory_bytes, "B");
   add("--program-processes", graph.program_limits.processes, "");

@@ -167,7 +167,7 @@ Status verify_contents(const Snapshot& snapshot) {
   for (const LogPart& part : job.logs) RS_RETURN_IF_ERROR(verify_log_part(snapshot, part, &logs.at(part.task)));
   for (size_t task = 0; task < logs.size(); ++task) {
     const TaskSpec& spec = job.graph.tasks[task];
-    const bool has_log = has_own_log(job.graph, TaskId(static_cast<uint32_t>(task))) && !spec.sink;
+    const bool has_log = has_copied_log(job.graph, TaskId(static_cast<uint32_t>(task)));
     if (has_log && logs[task].last() != job.epoch && !logs[task].is_final())
       return make_error(ErrorId::kBadSnapshot, absl::StrCat("the log of ", spec.name, " ends with epoch ",
                                                             logs[task].last().value, " instead of ", job.epoch.value));

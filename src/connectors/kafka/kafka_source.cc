@@ -7,6 +7,7 @@
 #include "base/rules.h"
 #include "base/variants.h"
 #include "connectors/columnar/scan_plan.h"
+#include "connectors/remaining_input.h"
 #include "format/text/scan.h"
 
 namespace rs {
@@ -122,6 +123,12 @@ std::string KafkaSource::position() {
   if (splits_.schemas().empty() || broken(Variant::kKafkaSchemasNotRecorded)) return std::move(stored.position);
   for (const WriterSchemaPtr& schema : splits_.schemas()) stored.schemas.push_back(*schema);
   return encode_kafka(std::move(stored));
+}
+
+StatusOr<std::string> KafkaSource::history_config(const std::string& oldest) {
+  std::vector<int64_t> ends;
+  for (const auto& [number, each] : partitions_) ends.push_back(each.offset());
+  return topic_config_until(oldest, ends);
 }
 
 // An epoch whose record is full takes no more, so it should close soon.

@@ -32,6 +32,7 @@ class KafkaSource final : public Source {
   bool has_moved() const override { return moved_; }
   bool is_acknowledging() const override { return is_input_done(0) && !lag_committed_; }
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
+  StatusOr<std::string> history_config(const std::string& oldest) override;
   bool is_input_done(size_t) const override { return is_finite() && unfinished_ == 0 && ready_.empty(); }
   std::string position() override;
   void acknowledge(const Split& split) override;

@@ -9,6 +9,7 @@
 #include "base/time.h"
 #include "base/variants.h"
 #include "connectors/partitions.h"
+#include "connectors/remaining_input.h"
 #include "storage/partitions.h"
 
 namespace rs {
@@ -160,6 +161,16 @@ StatusOr<Offer> PartitionedStreamSource::poll(const Demand& demand) {
   }
   if (is_input_done(0)) nothing.kind = Offer::Kind::kEnd;
   return nothing;
+}
+
+StatusOr<std::string> PartitionedStreamSource::history_config(const std::string& oldest) {
+  std::vector<uint64_t> ends;
+  for (const Part& part : all_) {
+    RS_ASSIGN_OR_RETURN(end, part.source->next_line());
+    if (!end) return "";
+    ends.push_back(*end);
+  }
+  return stream_config_until(oldest, ends);
 }
 
 bool PartitionedStreamSource::is_caught_up() const {

@@ -26,6 +26,7 @@ class PartitionedStreamSource final : public Source {
   bool has_moved() const override;
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
   bool is_input_done(size_t) const override;
+  StatusOr<std::string> history_config(const std::string& oldest) override;
   std::string position() override;
   bool is_complete(std::string_view position) const override;
   void require_complete_position() override { bytes_until_complete_ = 0; }

@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "base/rules.h"
 #include "base/variants.h"
+#include "connectors/remaining_input.h"
 #include "storage/partitions.h"
 
 namespace rs {
@@ -384,9 +385,19 @@ StatusOr<Offer> StreamSource::read_in_order(uint64_t lines, uint64_t limit) {
     text = offered_;
   }
   next_ = {from + text.size()};
-  if (skips) return poll({.lines = lines});
+  if (skips) return lines == 0 ? Offer{.kind = Offer::Kind::kWait} : poll({.lines = lines});
   if (partitions_) partitions_->seek(next_.offset);
   return Offer{Offer::Kind::kSplit, run.number, from, next_.offset, text, false, run.appended_ns};
+}
+
+StatusOr<std::optional<uint64_t>> StreamSource::next_line() {
+  if (!next_.at_line) RS_RETURN_IF_ERROR(poll({.lines = 0}).status());
+  return next_.at_line ? std::optional(next_.offset) : std::nullopt;
+}
+
+StatusOr<std::string> StreamSource::history_config(const std::string& oldest) {
+  RS_ASSIGN_OR_RETURN(end, next_line());
+  return end ? stream_config_until(oldest, {*end}) : "";
 }
 
 Offer StreamSource::await_rest_of_record() {

@@ -56,6 +56,9 @@ class StreamSource final : public Source {
   bool is_complete(std::string_view position) const override;
   void require_complete_position() override;
   void acknowledge(const Split& split) override;
+  StatusOr<std::string> history_config(const std::string& oldest) override;
+  // Returns the offset of the next line, or nothing while the rest of the last one is being fetched.
+  StatusOr<std::optional<uint64_t>> next_line();
 
   bool fetch(const Split& split) override;
   void release(const Split& split) override { cache_.release({split.begin, split.end}); }

@@ -10,6 +10,9 @@ namespace rs {
 constexpr uint32_t kClosedFile = UINT32_MAX;  // The number in such a mark; no split refers to it.
 constexpr size_t kMostClosedFiles = 256;      // For each log. The oldest fingerprint is dropped first.
 
+// A closed file without an anchor is older than the job.
+inline bool was_followed(const TailMark& mark) { return mark.number != kClosedFile || mark.anchor_bytes > 0; }
+
 void remember_closed(TailMark mark, LogMark* log);
 
 // Adds fingerprints for the rotated files that are older than the log's floor. It reads only their heads.

@@ -10,9 +10,6 @@
 namespace rs {
 namespace {
 
-// A closed file without an anchor is older than the job.
-bool was_followed(const TailMark& mark) { return mark.number != kClosedFile || mark.anchor_bytes > 0; }
-
 // Logs join in batches, and some only when two searches have seen them.
 Status open_all_logs(int64_t wall_ns, Tail* tail) {
   constexpr int64_t kPauseNs = 3600 * kSecond;

@@ -306,6 +306,14 @@ TailRecord Tail::close_epoch() {
   return record;
 }
 
+std::vector<LogMark> Tail::all_marks() {
+  require_whole_record();
+  std::vector<LogMark> marks;
+  marks.reserve(logs_.size());
+  for (auto& [name, log] : logs_) marks.push_back(log.mark(true));
+  return marks;
+}
+
 void Tail::acknowledged(const Split& split) {
   RS_CHECK(split.number < next_split_, "the split was consumed");
   context_.acknowledged_splits = std::max(context_.acknowledged_splits, split.number + 1);

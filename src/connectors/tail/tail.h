@@ -39,6 +39,7 @@ class Tail {
   Split consume(std::string_view lines, uint64_t number = 0);
   void require_whole_record() { marks_until_whole_ = 0; }
   TailRecord close_epoch();               // The positions behind all that was consumed.
+  std::vector<LogMark> all_marks();       // The same for all logs, at any time. The next record is then whole.
   void acknowledged(const Split& split);  // It and all before it are never read again.
 
   // The lines of a recorded split, as far as they still exist. If they are `needed`, a loss is reported.

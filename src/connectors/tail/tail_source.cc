@@ -11,6 +11,7 @@
 #include "connectors/file/inputs.h"
 #include "connectors/registry.h"
 #include "connectors/tail/tail.h"
+#include "connectors/tail/tail_history.h"
 
 namespace rs {
 namespace {
@@ -85,6 +86,10 @@ class TailSource final : public Source {
     return bytes;
   }
   bool is_complete(std::string_view position) const override { return is_whole_tail_position(position); }
+
+  StatusOr<std::string> history_config(const std::string& /*oldest*/) override {
+    return tail_history_config(tail().all_marks());
+  }
 
   void acknowledge(const Split& split) override {
     tail().acknowledged(split);
@@ -162,6 +167,7 @@ const SourceConnector kTailSource = {
     .is_endless = [](const SourceAddress&) { return true; },
     .list = list_plain_files,
     .open = [](const SourceContext& context, StorageClient*) -> std::unique_ptr<Source> {
+      if (std::unique_ptr<Source> history = open_tail_history(context)) return history;
       return std::make_unique<TailSource>(context);
     },
 };

@@ -75,7 +75,8 @@ Status FormerState::read_step() {
     known = logged.record.epoch;
     logged.outputs.clear();
   }
-  if (known != stage_.last) return damaged("a log of the previous layout does not end where this layout starts");
+  if (known != stage_.last && (known.value > 0 || !stage_.is_sink))
+    return damaged("a log of the previous layout does not end where this layout starts");
   if (const TimeRecord* time = last_time(history)) times_.push_back({*time, source.takes_counts});
   return Ok();
 }

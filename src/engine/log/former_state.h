@@ -26,6 +26,7 @@ struct FormerStage {
   std::optional<TaskId> fill = {};  // The log that a fill has written for the stage (V5). It is read after the others.
   // If it is set, the stage was this member of a circuit, and `logs` has only the log of that circuit.
   std::optional<TaskId> member = {};
+  bool is_sink = false;  // Its log has no state if it kept no backlog in that layout.
 };
 
 // What a task of the layout before has recorded last.

@@ -127,6 +127,13 @@ class SplitEnumerator {
   // For SourceTraits::resends: consumes some of the input that earlier starts have recorded. Returns kSplit after
   // progress, kRetry while nothing has arrived, and kEnd when all of it has been seen and compared.
   virtual StatusOr<Offer::Kind> skip_recorded() { return Offer::Kind::kEnd; }
+
+  // Returns the config of a finite source of this connector, which has what remains of the rows before the present
+  // position (V8). `oldest` is a config of this source. The result is empty until it is known, and the task is woken
+  // then. REQUIRES: has_history() accepts the source, and it is sequential.
+  virtual StatusOr<std::string> history_config(const std::string& /*oldest*/) {
+    return absl::UnimplementedError("no history");
+  }
 };
 
 // The line that ended a job, as far as the engine can tell.
@@ -170,6 +177,9 @@ class SplitReading {
   // True if byte offsets mean nothing to users, so that place() also names the lines in a quarantine. It is then called
   // during read(), and must leave the lines of that call intact.
   virtual bool names_lines(const Split&) { return false; }
+  virtual uint32_t backfill_of(const Split&) {
+    return 0;
+  }  // Unless it is zero, only the outputs with this one get the lines.
 };
 
 struct SourceTraits {

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/rules.h"
+#include "base/variants.h"
 #include "engine/errors/place.h"
 #include "engine/source/source.h"
 #include "format/text/field.h"
@@ -15,6 +16,26 @@ namespace {
 struct Nowhere : ChunkSink {
   void made(size_t, Chunk) override {}
 } nowhere;
+
+// True if the lines that enter the fork reach this output.
+bool passes_fork(const TaskSpec& task, const OutputSpec& output, uint32_t fork) {
+  uint32_t own = output.fork;
+  while (own != fork && own != 0) own = task.forks[own - 1].from;
+  return own == fork;
+}
+
+// The other outputs and their forks go to an input that does not exist, so all channels keep their numbers.
+TaskSpec task_of_backfill(TaskSpec task, size_t input, uint32_t backfill) {
+  for (OutputSpec& output : task.outputs)
+    if (!output.refused && output.input == input && output.backfill != backfill) output.input = UINT32_MAX;
+  for (uint32_t fork = 1; fork <= task.forks.size(); ++fork) {
+    const auto is_fed = [&](const OutputSpec& output) {
+      return output.input == input && passes_fork(task, output, fork);
+    };
+    if (std::ranges::none_of(task.outputs, is_fed)) task.forks[fork - 1].input = UINT32_MAX;
+  }
+  return task;
+}
 
 // Replaces the empty line that an error shows for a typed row.
 Status with_tuple(const Status& error, std::string_view json) {
@@ -33,11 +54,37 @@ SourcePipeline::Path::Path(const Graph& graph, const TaskSpec& task, size_t inpu
 SourcePipeline::SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSink* sink)
     : graph_(graph), task_(task), sink_(sink), sink_rejects_rows_(std::ranges::any_of(graph.tasks, rejects_rows)) {
   RS_CHECK(task.joined_chains.size() == graph.joined.size(), "a source has a chain for each input");
-  for (size_t input = 0; input < graph.inputs(); ++input) inputs_.push_back({make_path(input, sink)});
+  inputs_.resize(graph.inputs());
+  for (size_t input = 0; input < graph.inputs(); ++input) make_input(input, 0);
+}
+
+void SourcePipeline::make_input(size_t input, uint32_t backfill) {
+  Input& own = inputs_.at(input);
+  own.path.reset();
+  own.tracer.reset();  // They refer to the task.
+  own = {.backfill = backfill};
+  if (backfill != 0 && !broken(Variant::kBackfillFeedsAll))
+    own.task = std::make_unique<const TaskSpec>(task_of_backfill(task_, input, backfill));
+  own.path = make_path(input, sink_);
+}
+
+void SourcePipeline::use_backfill(size_t input, uint32_t backfill) {
+  if (inputs_.at(input).backfill == backfill) return;
+  RS_CHECK(inputs_[input].splits == 0, "an epoch has either the history of an input or its live rows");
+  make_input(input, backfill);
+}
+
+// True if a line of a backfill fails in a fork that has already seen it, on behalf of another output.
+bool SourcePipeline::has_refused_before(uint32_t fork) const {
+  const uint32_t backfill = inputs_[input_].backfill;
+  return backfill != 0 && std::ranges::any_of(task_.outputs, [&](const OutputSpec& output) {
+           return !output.refused && output.input == input_ && output.backfill != backfill &&
+                  passes_fork(task_, output, fork);
+         });
 }
 
 std::unique_ptr<SourcePipeline::Path> SourcePipeline::make_path(size_t input, ChunkSink* sink) {
-  auto path = std::make_unique<Path>(graph_, task_, input, sink);
+  auto path = std::make_unique<Path>(graph_, inputs_[input].task ? *inputs_[input].task : task_, input, sink);
   path->router.set_refuse(std::bind_front(&SourcePipeline::refuse, this));
   path->router.set_failed(std::bind_front(&SourcePipeline::keep_failed_line, this));
   return path;
@@ -81,8 +128,6 @@ void SourcePipeline::discard() {
     input.splits = 0;
   }
 }
-
-void SourcePipeline::reset(size_t input) { inputs_.at(input) = {make_path(input, sink_)}; }
 
 uint64_t SourcePipeline::held_bytes() const {
   uint64_t bytes = 0;
@@ -182,11 +227,13 @@ Status SourcePipeline::trace(const Batch& batch, const Status& untraced,
 }
 
 Status SourcePipeline::refuse(std::string_view line, const Status& why, uint32_t fork) {
-  const bool unchanged = lies_in(line, text_);
+  if (has_refused_before(fork)) return Ok();
+const bool unchanged = lies_in(line, text_);
   if (!router().keeps(why)) {
     if (unchanged) fault_ = offset_of(line);
     return why;
   }
+  
   if (unchanged == traced_.has_value()) {  // a changed one is told by trace(), another one was before it
     refused_changed_ |= !unchanged;
     return Ok();

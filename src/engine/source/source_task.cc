@@ -335,6 +335,7 @@ void SourceTask::begin_split(SourcePipeline* pipeline, const Dealt& dealt, const
   // Tasks that read their own partitions number their splits separately, but origins must order all of them.
   const auto reader = static_cast<uint64_t>(std::ranges::find(graph_.sources, id_) - graph_.sources.begin());
   const Origin origin{id_, traits_.partitioned ? split.number * graph_.sources.size() + reader : split.number};
+  pipeline->use_backfill(time_.input_of(split), source_->backfill_of(split));
   pipeline->begin(dealt.epoch, origin, source_->name(split.file), time_.input_of(split), clocks);
   pipeline->use_filters(filters);
   if (pipeline->carries_partitions())

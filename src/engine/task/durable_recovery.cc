@@ -65,7 +65,7 @@ Status DurableTask::recover(LogContents&& contents) {
   const Epoch last = recovery_.inbox->last;
   inbox_.start(*std::move(recovery_.inbox), last, senders_);
   if (world_.key_filters != nullptr) world_.key_filters->note_durable(spec(), last);
-  const bool snapshot_holds_end = inbox_.all_final() && outbox_.final_epoch().value == 0;
+  const bool snapshot_holds_end = inbox_.all_final() && outbox_.final_epoch().value == 0 && backlog_ == nullptr;
   if (snapshot_holds_end) outbox_.ended(last);
   return Ok();
 }

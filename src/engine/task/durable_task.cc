@@ -15,6 +15,7 @@
 #include "engine/program/program_work.h"
 #include "engine/program/whole_input_work.h"
 #include "engine/spill/scratch.h"
+#include "engine/task/backlog_sink.h"
 #include "engine/task/key_filter.h"
 #include "engine/time/clock_work.h"
 #include "engine/time/time_paths.h"
@@ -48,6 +49,13 @@ std::unique_ptr<StatefulOperator> DurableTask::make_work() {
     auto circuit = std::make_unique<Circuit>(graph_, Circuit::Host{spec(), world_, router_, this, &counters_});
     circuit_ = circuit.get();
     return circuit;
+  }
+  if (keeps_backlog(spec())) {
+    ChunkSink* const quarantine = spec().outputs.empty() ? nullptr : this;
+    auto sink = std::make_unique<BacklogSink>(
+        BacklogSink::Host{graph_, id_, self_, world_, quarantine, &counters_, &spool_, woken_});
+    backlog_ = sink.get();
+    return sink;
   }
   if (spec().fold) return make_fold_work(spec(), &chain_, world_.scratch, world_.key_filters, graph_.job_id);
   if (is_clock_task(spec())) return std::make_unique<ClockWork>(&chain_);
@@ -114,13 +122,43 @@ StatusOr<io::Wake> DurableTask::work() {
   io::Wake wake;
   if (settle()) wake.kind = io::Wake::Kind::kAgain;
   if (may_continue_snapshot()) continue_snapshot();
+  if (backlog_ != nullptr && !closing_ && !unwritten_) RS_RETURN_IF_ERROR(deliver(&wake));
   const bool may_close = !closing_ && !is_stopped_by_snapshot() && (!commit_ || is_operator());
-  if (may_close && inbox_.complete() && outbox_.may_open(inbox_.open())) close_epoch();
+  if (may_close && can_close_epoch() && outbox_.may_open(inbox_.open())) close_epoch();
   if (closing_) RS_RETURN_IF_ERROR(advance_epoch(&wake));
   if (may_continue_snapshot() && !is_congested(unwritten_->writer)) wake.kind = io::Wake::Kind::kAgain;
   if (!closing_ && wake.kind == io::Wake::Kind::kIdle && !inbox_.all_final())
     RS_RETURN_IF_ERROR(work_->between_epochs(&wake));
   return wake;
+}
+
+Status DurableTask::deliver(io::Wake* wake) {
+  RS_ASSIGN_OR_RETURN(timer_ns, backlog_->deliver());
+  if (timer_ns != kNever && wake->kind == io::Wake::Kind::kIdle) *wake = {io::Wake::Kind::kAt, timer_ns};
+  if (!backlog_->wants_snapshot() || commit_ || snapshotting_ || inbox_.all_final()) return Ok();
+  backlog_->note_snapshot();
+  begin_snapshot(inbox_.state());
+  wake->kind = io::Wake::Kind::kAgain;
+  return Ok();
+}
+
+// I5: after the end of its input, a sink adds epochs of its own until the output or the quarantine has all rows.
+bool DurableTask::can_close_epoch() const {
+  if (backlog_ == nullptr) return inbox_.complete();
+  const bool has_rejected_rows = backlog_->has_rejected_rows();
+  if (!inbox_.all_final()) return inbox_.complete() && (!backlog_->is_full() || has_rejected_rows);
+  return outbox_.final_epoch().value == 0 && (backlog_->has_delivered_all() || has_rejected_rows);
+}
+
+void DurableTask::control(const Message& message) {
+  if (backlog_ != nullptr && std::holds_alternative<Drain>(message.body)) backlog_->begin_drain();
+}
+
+void DurableTask::note_settled() {
+  if (backlog_ == nullptr) return Task::note_settled();
+  if (!replay_.done() || !inbox_.started()) return;
+  const Epoch delivered = backlog_->settled_epoch(!closing_ && !commit_ && !unwritten_ && !snapshotting_);
+  counters_.settled.set(std::max(counters_.settled.get(), std::min(outbox_.acknowledged(), delivered).value));
 }
 
 std::optional<Deadline> DurableTask::deadline(const Deadline& later) {
@@ -135,13 +173,14 @@ void DurableTask::close_epoch() {
   if (!holds_input()) work_->seal();
   closing_ = Closing{.epoch = inbox_.close(), .input = std::move(input)};
   commit_timer_.begin(closing_->epoch.epoch, closing_->epoch.time_ns);
+  if (backlog_ != nullptr) closing_->epoch.final &= backlog_->has_delivered_all() && closing_->input.empty();
   if (closing_->epoch.final) unwritten_.reset();
   if (TimeProgress& own = closing_->epoch.progress; awaits_table(spec()) && own.right != kEndOfTime)
     own.right = std::min(own.left, kLatestEventMicros);  // Only the events and their watermark are passed on (T9).
   closing_->epoch.progress = time_.after(closing_->epoch.progress);
   uint64_t bytes = 0;
   for (const auto& [in, chunk] : closing_->input) bytes += chunk.bytes();
-  if (bytes > spool_.limit_bytes() || by_partition_)
+  if (bytes > spool_.limit_bytes() || by_partition_ || backlog_ != nullptr)
     std::ranges::stable_sort(closing_->input, {}, [](const auto& entry) { return entry.second.origin.split; });
   if (by_partition_ && spec().program && !is_operator()) {  // Each run of a partition would cost a process.
     std::map<std::optional<ChunkPartition>, size_t> ranks;
@@ -200,7 +239,7 @@ Status DurableTask::feed() {
   const auto continues = [&] { return !closing.input.empty() && closing.input.front().second.partition == partition; };
   for (uint64_t bytes = 0; continues(); closing.input.pop_front()) {
     auto& [in, chunk] = closing.input.front();
-    if (spec().fold && bytes > 0 && bytes + chunk.bytes() > spool_.limit_bytes()) break;
+    if (takes_parts() && bytes > 0 && bytes + chunk.bytes() > spool_.limit_bytes()) break;
     bytes += chunk.bytes();
     RS_ASSIGN_OR_RETURN(whole, loaded(std::move(chunk)));
     RS_ASSIGN_OR_RETURN(given, spec().input_repair.empty() ? std::move(whole) : input_repair_.apply(whole));
@@ -219,7 +258,7 @@ void DurableTask::describe_part(bool continues_partition) {
   Closing& closing = *closing_;
   const ClosedEpoch& epoch = closing.epoch;
   closing.has_more_parts = !closing.input.empty();
-  RS_CHECK(!continues_partition || spec().fold, "a program gets a run of one partition whole");
+  RS_CHECK(!continues_partition || takes_parts(), "a program gets a run of one partition whole");
   if (!closing.has_more_parts) {
     closing.part = epoch;
     if (ends_before_its_job(graph_, spec()))

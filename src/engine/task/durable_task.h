@@ -1,6 +1,7 @@
-// A DURABLE task (E4): an aggregate, a circuit, a batch program or an operator. One logical append commits an epoch
-// with its state changes, outputs, input digests, final flags and watermarks. The outputs are released when that append
-// is durable. Large epochs, commits and snapshots are handled in steps. Recovery is in durable_recovery.cc.
+// A DURABLE task (E4): an aggregate, a circuit, a batch program, an operator or a sink with a backlog. One logical
+// append commits an epoch with its state changes, outputs, input digests, final flags and watermarks. The outputs are
+// released when that append is durable. Large epochs, commits and snapshots are handled in steps. Recovery is in
+// durable_recovery.cc.
 #pragma once
 #include <deque>
 #include <optional>
@@ -16,6 +17,7 @@
 #include "engine/time/stage_time.h"
 
 namespace rs {
+class BacklogSink;
 class Circuit;
 
 class DurableTask : public Task, ChunkSink {
@@ -66,6 +68,8 @@ class DurableTask : public Task, ChunkSink {
   // A circuit may have no receiver that waits for it, and must first show its views again (V2).
   bool finished() const override { return outbox_.drained() && (circuit_ == nullptr || replay_.done()); }
   std::optional<Deadline> deadline(const Deadline& later) override;
+  void control(const Message& message) override;
+  void note_settled() override;
   void inbox_chunk(size_t in, Chunk chunk) override;
   void inbox_discard() override;
   void outbox_acknowledged(Epoch epoch) override;
@@ -76,7 +80,8 @@ class DurableTask : public Task, ChunkSink {
   // An operator works on the next epoch while the last commit is being synced, since its process would otherwise idle.
   bool is_operator() const { return spec().program && spec().program->framed; }
   // Otherwise the operator collects it.
-  bool holds_input() const { return spec().fold || by_partition_ || !spec().input_repair.empty(); }
+  bool holds_input() const { return takes_parts() || by_partition_ || !spec().input_repair.empty(); }
+  bool takes_parts() const { return spec().fold || backlog_ != nullptr; }  // It can get a large epoch in parts.
 
   Status recover_later();
   Status take_over();
@@ -86,6 +91,8 @@ class DurableTask : public Task, ChunkSink {
   Status restore_state(size_t bytes);
   Status recompute_finals();
 
+  Status deliver(io::Wake* wake);
+  bool can_close_epoch() const;
   void close_epoch();
   Status advance_epoch(io::Wake* wake);
   Status feed();
@@ -116,6 +123,7 @@ class DurableTask : public Task, ChunkSink {
   const bool by_partition_;  // The input carries partitions, and the operator gets one at a time (T7).
   StageTime time_;
   Circuit* circuit_ = nullptr;  // It is work_, if the task runs a circuit. Its members then count the rows and states.
+  BacklogSink* backlog_ = nullptr;  // It is work_, if the task is a sink.
   std::unique_ptr<StatefulOperator> work_;
   Recovery recovery_;
   StateReplay replay_;  // What the log holds of the state, and the state not yet.

@@ -305,7 +305,7 @@ TimeProgress Inbox::progress_of(const std::vector<bool>& finals, int64_t time_ns
 }
 
 ClosedEpoch Inbox::close() {
-  RS_CHECK(complete(), "an epoch closes when all its channels have ended");
+  RS_CHECK(complete() || all_final(), "an epoch closes when all its channels have ended");
   ClosedEpoch closed{.epoch = open(), .final = true};
   std::vector<bool> finals = state_.finals;
   had_input_ = std::ranges::any_of(channels_, [](const Channel& channel) { return channel.got > 0; });

@@ -76,7 +76,7 @@ class Inbox {
 
   bool complete() const;                                      // the open epoch has ended on every channel
   bool ended(size_t in) const { return channels_[in].done; }  // on this one
-  ClosedEpoch close();                                        // only when complete; opens the next epoch
+  ClosedEpoch close();                                        // only when complete or all final; opens the next epoch
   void durable(Epoch epoch);                                  // every effect up to here is durable: acknowledge (E6)
   void handled(size_t in, uint64_t bytes);                    // returns credit
 

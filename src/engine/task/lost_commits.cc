@@ -1,5 +1,6 @@
 #include "engine/task/lost_commits.h"
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/task/transport.h"
@@ -25,6 +26,14 @@ Status lost_commits_error(const std::string& output, const std::string& why) {
                      {"next",
                       "continue with --skip-missing, and the results of those transactions may be missing or "
                       "repeated; or start over with --fresh, which writes all results again"}});
+}
+
+Status lost_output_error(const SinkSpecPhysical& sink, uint64_t rows) {
+  return make_error(
+      ErrorId::kDataLoss,
+      absl::StrCat("DATA_LOSS: the output has lost ", rows, " results that it had committed, or its record of them"),
+      {{"where", sink.connector + ":" + sink.path},
+       {"next", "restore the output to its latest state, or start over with --fresh"}});
 }
 
 Status accept_lost_commits(const Graph& graph, TaskId task, TaskId behind, const Status& loss, JobEvents* events) {

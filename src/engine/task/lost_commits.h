@@ -19,4 +19,6 @@ Status lost_commits_error(const std::string& output, const std::string& why);
 // Decides about `loss`, which `task` has found: that `behind` lacks an epoch which it had acknowledged. Returns OK, and
 // warns, if the job goes on. Returns `loss` itself unless `behind` is a sink in Kafka, or takes its position from one.
 Status accept_lost_commits(const Graph& graph, TaskId task, TaskId behind, const Status& loss, JobEvents* events);
+
+Status lost_output_error(const SinkSpecPhysical& sink, uint64_t rows);  // Its token counts fewer rows than the log.
 }  // namespace rs

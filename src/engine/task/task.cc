@@ -51,7 +51,7 @@ Inbox::Options inbox_options(const Graph& graph, const TaskSpec& spec, Incarnati
 // A DURABLE task before a batch program has a short window, so that the pacer notices when that program falls behind.
 OutboxOptions outbox_options(const Graph& graph, TaskId id, const TaskSpec& spec, Incarnation self,
                              const TaskWorld& world, Spool* spool) {
-  const TaskKind kind = spec.kind;
+  const TaskKind kind = keeps_backlog(spec) ? TaskKind::kDurable : spec.kind;
   uint32_t window = graph.window_epochs;
   if (const uint32_t ahead = epochs_ahead(graph, id); ahead > 0 && kind == TaskKind::kDurable && !world.autoscales)
     window = std::min(window, ahead + 1);
@@ -278,6 +278,8 @@ std::unique_ptr<Task> make_task(const Graph& graph, TaskId id, Incarnation self,
     case TaskKind::kDurable:
       return std::make_unique<DurableTask>(graph, id, self, world, std::move(woken));
     case TaskKind::kSink:
+      if (keeps_backlog(graph.tasks[id.value]))
+        return std::make_unique<DurableTask>(graph, id, self, world, std::move(woken));
       if (graph.tasks[id.value].sink->mode == SinkMode::kToken && !world.sinks->has_own_task(id))
         return std::make_unique<TokenSinkTask>(graph, id, self, world, std::move(woken));
       return world.connectors->make_local_sink(id, self, world, std::move(woken));

@@ -46,6 +46,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   virtual StatusOr<io::Wake> work() = 0;         // after each round of messages
   virtual bool finished() const = 0;             // E18: final epoch durable and acknowledged
   virtual void control(const Message& message);  // Pacer* and Broken of the pacer link
+  virtual void note_settled();                   // Sets TaskCounters::settled.
 
   // Returns the deadline of this task together with `later`, that of its receivers. Nothing: it is not known just now.
   virtual std::optional<Deadline> deadline(const Deadline& later) { return later; }
@@ -96,7 +97,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   io::Wake turn();
   Status start();
   void dispatch(const Message& message);
-  void note_settled();
+
   void record_start();
   std::vector<ChannelId> out_channels_;
   std::vector<size_t> output_of_;  // For each out-channel, the index of its OutputSpec.

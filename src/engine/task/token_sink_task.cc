@@ -56,11 +56,7 @@ Status TokenSinkTask::recover(LogContents&& contents) {
   RS_RETURN_IF_ERROR(sink_->status());
   RS_ASSIGN_OR_RETURN(token, last_token_.empty() ? TokenRecord() : decode_token(last_token_));
   if (token.tuples < last_.tuples && sink_->keeps_tokens() && world_.sinks->may_rewind(id_)) {
-    const Status loss = make_error(ErrorId::kDataLoss,
-                                   absl::StrCat("DATA_LOSS: the output has lost ", last_.tuples - token.tuples,
-                                                " results that it had committed, or its record of them"),
-                                   {{"where", spec().sink->connector + ":" + spec().sink->path},
-                                    {"next", "restore the output to its latest state, or start over with --fresh"}});
+    const Status loss = lost_output_error(*spec().sink, last_.tuples - token.tuples);
     RS_RETURN_IF_ERROR(accept_lost_commits(graph_, id_, id_, loss, world_.events));
     last_.tuples = token.tuples;  // The log gets this count at once, so that the next start finds no loss.
     unlogged_ = true;

@@ -13,6 +13,7 @@
 #include "control/job_claim.h"
 #include "control/job_life.h"
 #include "control/layout.h"
+#include "control/release_level.h"
 #include "control/submitted_job.h"
 #include "hydfs/name.h"
 #include "hydfs/writer.h"
@@ -125,7 +126,7 @@ class JobCleanup::Removal {
       remove_log(job, task.id);
       const auto removed = std::ranges::find(job.removed_sinks, task.group, &RemovedSink::group);
       if (removed != job.removed_sinks.end()) close_removed(job, *removed, task.id);
-      if (task.sink == nullptr) continue;
+      if (task.sink == nullptr || keeps_backlog(*task.sink)) continue;  // The writer of a backlog goes on.
       const SinkSpecPhysical& sink = *task.sink->sink;
       if (!writes_file(*task.sink))
         close_writer(job, sink, task.id);
@@ -144,6 +145,8 @@ class JobCleanup::Removal {
     sink.config = removed.config;
     sink.partitioning = removed.partitioning;
     close_writer(job, sink, task);
+    sink.keeps_backlog = find_sink(sink.connector)->rejects_rows;  // It may have had one, and so another writer.
+    if (sink.keeps_backlog && required_level(job) >= kLevel060) close_writer(job, sink, task);
     fences_.end_sink(sink);
   }
 
@@ -198,8 +201,9 @@ class JobCleanup::Removal {
   void add_fence(const SubmittedJob& job, const SinkSpecPhysical& sink, TaskId task) {
     const bool former = is_former(job, task);
     const uint32_t number = task.value - (former ? static_cast<uint32_t>(job.graph.tasks.size()) : 0);
-    fences_.add(sink, record_.layout - (former ? 1 : 0), number, keeps_tokens() ? std::optional(last_) : std::nullopt,
-                files_.clock.wall_ns());
+    const bool has_one_writer = sink.keeps_backlog;
+    fences_.add(sink, has_one_writer ? 0 : record_.layout - (former ? 1 : 0), has_one_writer ? 0 : number,
+                keeps_tokens() ? std::optional(last_) : std::nullopt, files_.clock.wall_ns());
   }
   void send_close(const storage::Request& request, TaskId task) {
     closing_[task] = storage_.call(request, [this, request, task](const StatusOr<storage::Reply>& reply) {

@@ -417,6 +417,8 @@ void PlanUpdate::swap() {
   if (has_ended(known->record.state)) answer.changes.emplace_back("resume the job");
   answer.warnings = attempt_->warnings;
   answer.changes_views = attempt_->plan.changes_views;
+  answer.reads_history = attempt_->plan.reads_history;
+  answer.notices = attempt_->plan.notices;
   answer.jobs = {
       job_info(answer.changes.empty() && !attempt_->amended ? known->record : *record, host_.deps().clock.wall_ns())};
   if (answer.changes.empty() && !attempt_->amended) return finish(std::move(answer));

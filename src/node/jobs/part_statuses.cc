@@ -26,6 +26,7 @@ class PartJudge {
   }
   const ResultSymptoms* symptoms_of(const JobParts::Result& result) const;
   std::string outage_of(const JobParts::Result& sink) const;
+  std::optional<BacklogSymptoms> backlog_of(const JobParts::Result& sink) const;
   uint32_t busy_percent_of(const JobParts::Result& view) const;
   bool add_sources(const JobParts::Result& result, PartStatus* part) const;
 
@@ -52,7 +53,12 @@ PartJudge::PartJudge(const JobParts& plan, const std::vector<const ProcessReport
   for (const JobParts::Result& result : plan.results) {
     if (result.is_view())
       for (const TaskId task : result.tasks) ++views_after_[task];
-    if (hold_.empty() && pacer_->delay_ms >= kNoticeableMs && !outage_of(result).empty())
+    if (!hold_.empty() || pacer_->delay_ms < kNoticeableMs) continue;
+    const std::optional<BacklogSymptoms> backlog = backlog_of(result);
+    if (backlog && backlog->is_full)
+      hold_ = absl::StrCat("the input is waiting, because the backlog of the sink ", result.name,
+                           " is full; raise --backlog, or remove the sink with --accept-loss");
+    if (!backlog && !outage_of(result).empty())
       hold_ = absl::StrCat("the job is waiting for the sink ", result.name, ", which is down");
   }
 }
@@ -80,6 +86,11 @@ std::string PartJudge::outage_of(const JobParts::Result& sink) const {
     if (const TaskFacts* const task = facts_of_task(writer); task != nullptr && !task->outage.empty())
       return cause_line(task->outage);
   return "";
+}
+
+std::optional<BacklogSymptoms> PartJudge::backlog_of(const JobParts::Result& sink) const {
+  const TaskFacts* const task = sink.writers.empty() ? nullptr : facts_of_task(sink.writers[0]);
+  return task != nullptr ? task->symptoms.backlog : std::nullopt;
 }
 
 uint32_t PartJudge::busy_percent_of(const JobParts::Result& view) const {
@@ -116,9 +127,17 @@ PartStatus PartJudge::result(const JobParts::Result& result) const {
     is_filled = own != nullptr ? own->is_filled : !hold_.empty();
     part.busy_percent = busy_percent_of(result);
   }
-  if (const std::string outage = outage_of(result); !outage.empty()) {
-    part.status = kDown;
-    part.cause = outage;
+  const BacklogSymptoms backlog = backlog_of(result).value_or(BacklogSymptoms());
+  const std::string waiting =
+      backlog.rows == 0 ? "" : absl::StrCat(backlog.rows, backlog.rows == 1 ? " row is" : " rows are", " waiting");
+  if (part.lag_ms) *part.lag_ms += backlog.age_ms;
+  if (const std::string outage = outage_of(result); !outage.empty() || !backlog.failure.empty()) {
+    part.status = outage.empty() ? kFailed : kDown;
+    part.cause =
+        absl::StrCat(outage.empty() ? cause_line(backlog.failure) : outage, waiting.empty() ? "" : "; ", waiting);
+  } else if (backlog.age_ms >= kNoticeableMs) {
+    part.status = kBehind;
+    part.cause = waiting;
   } else if (own != nullptr && !own->error.empty()) {
     part.status = kFailed;
     part.cause = cause_line(own->error);
@@ -143,7 +162,8 @@ std::vector<PartStatus> part_statuses(const std::vector<const ProcessReport*>& r
   for (const JobParts::Result& result : plan.results) parts.push_back(judge.result(result));
   if (const PartStatus* const costly = costliest_view(parts))
     for (PartStatus& part : parts)
-      if (part.status == PartState::kBehind) part.cause = "the view " + costly->name + " takes most of the job's time";
+      if (part.status == PartState::kBehind && part.cause.empty())
+        part.cause = "the view " + costly->name + " takes most of the job's time";
   return parts;
 }
 

@@ -49,6 +49,7 @@ StatusOr<std::vector<std::string>> amend_plan(const JobRequest& request, const S
   amend_limit("processes of a program", request.program_processes, &limits.processes, &changes);
   amend_limit("memory of a task process in bytes", request.memory_bytes, &job->graph.memory_bytes, &changes);
   amend_limit("latency in ms", request.latency_ms, &job->graph.latency_ms, &changes);
+  amend_limit("backlog of a sink in bytes", request.backlog_bytes, &job->graph.backlog_bytes, &changes);
   if (request.skip_missing && !std::exchange(job->graph.source.skip_missing, true))
     changes.emplace_back("input that retention has removed is skipped");
   for (JoinedInput& input : job->graph.joined) input.source.skip_missing = job->graph.source.skip_missing;

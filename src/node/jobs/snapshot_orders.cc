@@ -53,7 +53,7 @@ void TaskLogListing::list(const SubmittedJob& job) {
   RS_CHECK(chains_.empty(), "the plan is read once");
   for (size_t process = 0; process < std::min(job.processes.size(), record_.processes.size()); ++process) {
     for (const TaskId task : job.processes[process]) {
-      if (!has_own_log(job.graph, task) || job.graph.tasks[task.value].sink) continue;
+      if (!has_copied_log(job.graph, task)) continue;
       chains_.push_back(std::make_unique<files::LogChain>(
           host_.deps().files,
           files::LogChainOptions{log_name(job, record_.layout, task), record_.processes[process].incarnation},

@@ -222,6 +222,7 @@ StatusOr<JobPlan> Submission::plan_tasks(const JobSpec& job, uint32_t living) co
       .gates = host_.cluster_level() < kViewsLevel ? Gates::kNone : Gates::kForErrors,
       .cluster = OnCluster{record_.output, request_.classic, living, input_bytes_, request_.memory_bytes},
       .latency_ms = request_.latency_ms,
+      .backlog_bytes = request_.backlog_bytes,
       .skip_missing = request_.skip_missing};
   return plan_start(job, sources_, {.of_snapshot = snapshot_ ? &snapshot_->old().graph : nullptr}, options);
 }

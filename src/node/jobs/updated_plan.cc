@@ -116,8 +116,13 @@ class UpdatePlanner {
                        .spec = parsed_,
                        .read_groups = change.read_groups,
                        .warnings = change.warnings,
-                       .changes_views = change.changes_views};
+                       .changes_views = change.changes_views,
+                       .reads_history = change.reads_history,
+                       .notices = change.notices};
     update.changes.insert(update.changes.end(), respelled_.begin(), respelled_.end());
+    if (update.job.graph.discards_backlogs)  // Only the fill knows the number.
+      update.warnings.push_back("rows that wait for a removed sink are discarded; rainstorm logs " + record_.id +
+                                " gives their number");
     for (std::string& warning : known_fault_warnings(parsed_, planned.plan.segments[0]))
       update.warnings.push_back(std::move(warning));
     continue_sinks(&update);
@@ -305,6 +310,7 @@ class UpdatePlanner {
                                  .input_bytes = record_.input_bytes,
                                  .process_memory_bytes = or_else(request_.memory_bytes, old.memory_bytes)},
             .latency_ms = or_else(request_.latency_ms, old.latency_ms),
+            .backlog_bytes = or_else(request_.backlog_bytes, old.backlog_bytes),
             .skip_missing = request_.skip_missing};
   }
 

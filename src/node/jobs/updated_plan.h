@@ -30,7 +30,8 @@ struct UpdatedPlan {
   std::vector<uint32_t> added_sinks = {};     // Those of JobSpec::sinks() that have to be resolved.
   std::vector<uint32_t> read_groups = {};     // These three are those of JobChange.
   std::vector<std::string> warnings = {};
-  bool changes_views = false;
+  bool changes_views = false, reads_history = false;  // See JobChange.
+  std::vector<std::string> notices = {};
 };
 
 struct AddedInput {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "io/clock.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/weighted/specs.h"
 #include "plan/group_graph.h"
@@ -101,6 +102,16 @@ void isolate_failures(Graph* graph) {
   graph->result_inputs = inputs_of_results(groups);
   route_lasting_errors(groups, graph);
   note_views_of_channels(groups, graph);
+  for (uint32_t group = 1; group < groups.size(); ++group)
+    if (rejects_rows(groups.task(group)) && groups.tasks(group).size() == 1) add_backlog(groups.tasks(group)[0], graph);
+}
+
+// The sink needs an epoch to log its progress and to pass on rejected rows, even while no input comes.
+void add_backlog(TaskId sink, Graph* graph) {
+  constexpr int64_t kBacklogTickNs = 250 * kMillisecond;
+  graph->tasks[sink.value].sink.value().keeps_backlog = true;
+  int64_t& tick_ns = graph->policy.tick_ns;
+  tick_ns = tick_ns == 0 ? kBacklogTickNs : std::min(tick_ns, kBacklogTickNs);
 }
 
 }  // namespace rs

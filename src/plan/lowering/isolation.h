@@ -11,4 +11,5 @@ void isolate_failures(Graph* graph);
 bool has_quarantining_table(const Graph& graph);       // See SourceBinding::quarantines.
 Status check_quarantining_tables(const Graph& graph);  // Errors: kBadSource.
 
+void add_backlog(TaskId sink, Graph* graph);  // See SinkSpecPhysical::keeps_backlog.
 }  // namespace rs

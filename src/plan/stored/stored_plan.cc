@@ -59,6 +59,14 @@ void copy_fields(Copier& copier, OutputSpec& output, stored::Output& message) {
   RS_COPY_VALUE(output.error_owner, error_owner);
   RS_COPY_VALUE(choice(output.appended_errors, AppendedErrors::kKept), appended_errors);
   RS_COPY_VALUE(output.prefers_quarantine, prefers_quarantine);
+  RS_COPY_VALUE(output.backfill, backfill);
+}
+
+template <class Copier>
+void copy_fields(Copier& copier, Backfill& backfill, stored::Backfill& message) {
+  RS_COPY_VALUE(backfill.slot, slot);
+  RS_COPY_VALUE(backfill.id, id);
+  RS_COPY_VALUE(backfill.config, config);
 }
 
 template <class Copier>
@@ -87,6 +95,7 @@ void copy_fields(Copier& copier, SinkSpecPhysical& sink, stored::Sink& message) 
   RS_COPY_VALUE(sink.parquet, parquet);
   RS_COPY_VALUE(sink.rejects_rows, rejects_rows);
   RS_COPY_VALUE(sink.branch_id, branch_id);
+  RS_COPY_VALUE(sink.keeps_backlog, keeps_backlog);
 }
 
 template <class Copier>
@@ -114,6 +123,7 @@ void copy_fields(Copier& copier, TaskSpec& task, stored::Task& message) {
   RS_COPY_VALUE(circuit, circuit);
   task.circuit = circuit == 0 ? std::nullopt : std::optional(TaskId(circuit));
   RS_COPY_VALUE(task.unstored_sides, unstored_sides);
+  RS_COPY_MESSAGES(task.backfills, backfills);
   RS_COPY_VALUE(choice(task.error_handling, ErrorHandling::kLinesOnly), error_handling);
   RS_COPY_VALUES(task.in_views, in_views);
 }
@@ -228,6 +238,8 @@ void copy_fields(Copier& copier, StoredPlan& plan, stored::Plan& message) {
   RS_COPY_MESSAGES(graph.dropped_inputs, dropped_inputs);
   RS_COPY_VALUE(graph.isolates_failures, isolates_failures);
   RS_COPY_VALUES(graph.result_inputs, result_inputs);
+  RS_COPY_VALUE(graph.backlog_bytes, backlog_bytes);
+  RS_COPY_VALUE(graph.discards_backlogs, discards_backlogs);
 }
 
 namespace {

@@ -17,6 +17,17 @@
 
 namespace rs::sim {
 namespace {
+class DeadSink final : public Sink {
+ public:
+  void write(Bytes) override {}
+  void drop() override {}
+  void append(std::string, Bytes) override {}
+  uint64_t committed() override { return 0; }
+  Status status() override { return make_error(ErrorId::kIo, "the output is broken"); }
+};
+
+constexpr uint64_t kMostDeadOpens = 4;
+
 struct WeightedLine {
   ModelRow row;
   int64_t weight = 0;
@@ -55,10 +66,11 @@ class ChangingEnds::LogSource final : public Source {
         pieces_(ends->log_.pieces),
         input_(context.input),
         self_(context.incarnation),
+        is_sequential_(ends->is_sequential_ || context.sequential),
         clock_(*context.clock),
         cursor_(std::move(cursor)) {}
 
-  SourceTraits traits() const override { return {.sequential = ends_.is_sequential_}; }
+  SourceTraits traits() const override { return {.sequential = is_sequential_}; }
 
   Status restore(std::span<const LoggedSource> records) override {
     for (const auto& [record, place] : records) {
@@ -79,10 +91,10 @@ class ChangingEnds::LogSource final : public Source {
     const ChangePiece* const piece = next();
     if (piece == nullptr) return Offer{.kind = Offer::Kind::kEnd};
     if (piece->input != input_ || is_caught_up() || (piece->begins_epoch && cursor_->recorded < cursor_->offered))
-      return Offer{.kind = ends_.is_sequential_ ? Offer::Kind::kRetry : Offer::Kind::kWait};
+      return Offer{.kind = is_sequential_ ? Offer::Kind::kRetry : Offer::Kind::kWait};
     ++cursor_->offered;
     Offer offer{.kind = Offer::Kind::kSplit, .begin = piece->begin, .end = piece->end};
-    if (ends_.is_sequential_) offer.lines = text(piece->begin, piece->end);
+    if (is_sequential_) offer.lines = text(piece->begin, piece->end);
     return offer;
   }
 
@@ -111,6 +123,7 @@ class ChangingEnds::LogSource final : public Source {
   const std::vector<ChangePiece>& pieces_;
   const size_t input_;
   const Incarnation self_;
+  const bool is_sequential_;
   io::Clock& clock_;
   const std::shared_ptr<Cursor> cursor_;
   const std::string name_ = absl::StrCat("table ", input_);
@@ -122,6 +135,7 @@ ChangingEnds::ChangingEnds(ChangingQuery query, ChangeLog log, bool is_sequentia
       log_(std::move(log)),
       is_sequential_(is_sequential),
       verdict_(*verdict),
+      random_(world->seed, "dead sinks"),
       sinks_(world, kMillisecond),
       tables_(query_.sinks.size()) {
   sinks_.on_append = [this](const std::string& output, const std::string& token, std::string_view lines) {
@@ -145,8 +159,11 @@ void ChangingEnds::compare_views(uint64_t epoch, const std::map<size_t, ViewRows
   if (pieces < log_.pieces.size() && log_.pieces[pieces].arrival_ns <= started_ns_.value_or(kNever))
     return verdict_.breach(Invariant::kViewsFilled,
                            absl::StrCat("epoch ", epoch, " is shown after ", pieces, " pieces"));
+  // I2: a deletion of a missing row fails the job, or else every view, since each depends on the step that notices it.
+  const bool is_unsound = pieces > log_.sound_pieces;
+  has_failed_views_ = is_unsound;
   for (size_t sink = 0; sink < tables_.size(); ++sink)
-    if (views.contains(sink) == query_in(Epoch(epoch)).has_error(sink, log_.tables_after(pieces)))
+    if (views.contains(sink) == (is_unsound || query_in(Epoch(epoch)).has_error(sink, log_.tables_after(pieces))))
       return verdict_.breach(Invariant::kRecomputed,
                              absl::StrCat("view ", sink, " is wrong about an error in epoch ", epoch));
   for (const auto& [sink, rows] : views) {
@@ -162,6 +179,7 @@ void ChangingEnds::compare_views(uint64_t epoch, const std::map<size_t, ViewRows
 }
 
 std::unique_ptr<Source> ChangingEnds::open_source(const SourceContext& context) {
+  has_backlogs_ = context.graph.backlog_bytes > 0;
   if (!started_ns_) started_ns_ = context.clock->now_ns();
   const auto open = [this, cursor = std::make_shared<LogSource::Cursor>()](const SourceContext& input) {
     return std::unique_ptr<Source>(std::make_unique<LogSource>(this, input, cursor));
@@ -174,9 +192,13 @@ std::unique_ptr<Task> ChangingEnds::make_local_sink(TaskId, Incarnation, const T
   return nullptr;
 }
 
-// A sink keeps its token when a rescale gives its task another id.
+// A sink keeps its token when a rescale gives its task another id. One with a backlog may find its output broken.
 std::unique_ptr<Sink> ChangingEnds::open(TaskId, Incarnation writer, const std::string& output, std::string* last_token,
                                          std::function<void()> woken) {
+  if (has_backlogs_ && dead_opens_ < kMostDeadOpens && random_.coin()) {
+    ++dead_opens_;
+    return std::make_unique<DeadSink>();
+  }
   return sinks_.open(TaskId(0), writer, output, last_token, std::move(woken));
 }
 
@@ -263,6 +285,7 @@ void ChangingEnds::finished() {
   const auto last = std::ranges::max_element(
       epochs_, {}, [](const auto& entry) { return std::pair(entry.second.pacer, entry.first); });
   if (views_) views_->finish();
+  if (has_failed_views_) return;
   for (size_t sink = 0; sink < tables_.size(); ++sink) {
     if (!views_) compare_through(sink, last->first);
     compare(sink, log_.pieces.size(), true);

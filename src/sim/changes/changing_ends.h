@@ -64,10 +64,14 @@ class ChangingEnds final : public ModeledEnds {
   const ChangeLog log_;
   const bool is_sequential_;
   Verdict& verdict_;
+  io::SimRandom random_;
   SimSinks sinks_;
+  bool has_backlogs_ = false;
+  uint64_t dead_opens_ = 0;
   std::map<Epoch, EpochEnd> epochs_;
   std::vector<Table> tables_;
   uint64_t compared_epochs_ = 0;
+  bool has_failed_views_ = false;  // For good, because a missing row was deleted.
   std::optional<ViewReaders> views_;
   std::optional<int64_t> started_ns_;
 };

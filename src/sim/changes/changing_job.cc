@@ -39,6 +39,7 @@ class ChangingPlanner {
     policy_.epoch_ns = static_cast<int64_t>(random_.between(200'000, 5'000'000));
     policy_.live_min_ns = static_cast<int64_t>(random_.between(10'000, 2'000'000));
     policy_.live_max_ns = policy_.live_min_ns * 4;
+    if (workload.knobs.contains("backlog_bytes")) backlog_bytes_ = workload.knob("backlog_bytes").draw(&random_);
   }
   bool is_sequential() const { return is_sequential_; }
 
@@ -75,6 +76,7 @@ class ChangingPlanner {
     next.identity = identity_of(job, "/");
     if (before == nullptr) return next;
     RS_ASSIGN_OR_RETURN(change, continue_job(*before, next.identity, {.layout = layouts_++}, &next.graph));
+    keep_backlogs(backlog_bytes_, &next.graph);
     next.origins = std::move(change.groups);
     next.filled = std::move(change.filled);
     const auto is_partial = [](const std::string& line) { return line.ends_with("from now on"); };
@@ -141,6 +143,7 @@ class ChangingPlanner {
     graph->policy = policy_;
     graph->credit_bytes = credit_bytes_;
     graph->window_epochs = window_epochs_;
+    keep_backlogs(backlog_bytes_, graph);
   }
 
   ChangingQuery query_;
@@ -151,7 +154,7 @@ class ChangingPlanner {
   bool is_sequential_ = false, has_circuits_ = false;
   PlanOptions options_;
   SourcePolicy policy_;
-  uint64_t credit_bytes_ = 0;
+  uint64_t credit_bytes_ = 0, backlog_bytes_ = 0;
   uint32_t window_epochs_ = 0;
 };
 

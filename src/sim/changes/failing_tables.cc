@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "base/check.h"
 #include "base/time.h"
+#include "connectors/backfill_source.h"
 #include "connectors/joined_source.h"
 #include "engine/circuit/members.h"
 #include "lifecycle/rebuild.h"
@@ -60,21 +61,35 @@ class FailingEnds final : public ModeledEnds {
         sinks_(world, kMillisecond),
         views_(world->seed, std::bind_front(&FailingEnds::compare, this), verdict) {}
 
-  std::string job_text(bool is_guarded) const {
+  std::string job_text(bool is_guarded, bool has_late_view) const {
     const auto branch = [&](size_t input) {
       return absl::StrCat(
           " | set q = v // ", is_guarded ? "nullif(d, 0)" : "d",
           has_totals_[input] ? " | by k | stats n=count(), q=coalesce(sum(q), 0)" : " | select k, v as n, q",
           " > view:out", input);
     };
-    return absl::StrCat("json:tail:/in/0 | also (json:tail:/in/1", branch(1), ")", branch(0));
+    return absl::StrCat("json:tail:/in/0 | also (json:tail:/in/1", branch(1), ")",
+                        has_late_view ? " | tee (by k | stats n=count(), q=coalesce(sum(v * d), 0) > view:out2)" : "",
+                        branch(0));
   }
   const std::string& text_of(size_t input) const { return logs_[input].text; }
+  void add_late_view(Epoch last) {
+    if (inputs_of_views_.size() == 3) return;
+    inputs_of_views_.push_back(0);
+    views_.is_hidden_version = [this, last](const ViewRows& rows) {
+      return std::any_of(positions_.upper_bound(last.value), positions_.end(), [&](const auto& epoch) {
+        return wanted_rows(1, logs_[1].lines_before(epoch.second[1].offset), epoch.first > guarded_after_) == rows;
+      });
+    };
+  }
   void guard_after(Epoch last) { guarded_after_ = std::min(guarded_after_, last.value); }
 
   std::unique_ptr<Source> open_source(const SourceContext& context) override {
-    const auto open = [this, task = std::make_shared<TaskMemory>()](const SourceContext& input) {
+    const auto open_log = [this, task = std::make_shared<TaskMemory>()](const SourceContext& input) {
       return std::unique_ptr<Source>(std::make_unique<LogSource>(this, input, task));
+    };
+    const auto open = [open_log](const SourceContext& input) -> std::unique_ptr<Source> {
+      return backfill_of_input(input) != nullptr ? std::make_unique<BackfillSource>(input, open_log) : open_log(input);
     };
     return std::make_unique<JoinedSource>(context, open);
   }
@@ -96,9 +111,9 @@ class FailingEnds final : public ModeledEnds {
   uint64_t compared_epochs() const override { return compared_epochs_; }
   void finished() override {
     views_.finish();
-    for (size_t input = 0; input < logs_.size(); ++input)
-      if (shown_[input] != wanted_rows(input, logs_[input].lines.size(), true))
-        verdict_.breach(Invariant::kRecomputed, absl::StrCat("view ", input, " does not end with all rows of its log"));
+    for (size_t view = 0; view < inputs_of_views_.size(); ++view)
+      if (shown_[view] != wanted_rows(view, logs_[inputs_of_views_[view]].lines.size(), true))
+        verdict_.breach(Invariant::kRecomputed, absl::StrCat("view ", view, " does not end with all rows of its log"));
   }
 
  private:
@@ -120,7 +135,9 @@ class FailingEnds final : public ModeledEnds {
           log_(ends->logs_[input_]),
           self_(context.incarnation),
           clock_(*context.clock),
-          task_(std::move(task)) {}
+          task_(std::move(task)) {
+      if (size_t end = 0; absl::SimpleAtoi(context.graph.source.config, &end)) history_end_ = end;
+    }
 
     SourceTraits traits() const override { return {.sequential = true}; }
     Status restore(std::span<const LoggedSource> records) override {
@@ -132,7 +149,9 @@ class FailingEnds final : public ModeledEnds {
     }
     StatusOr<int64_t> discover() override { return is_caught_up() ? arrival_ns() : kNever; }
     bool is_caught_up() const override { return arrival_ns() > clock_.now_ns(); }
+    StatusOr<std::string> history_config(const std::string&) override { return absl::StrCat(offset_); }
     bool is_input_done(size_t) const override {
+      if (history_end_) return offset_ == *history_end_;
       return offset_ == log_.good_bytes && (offset_ == log_.text.size() || task_->has_offered_bad_line);
     }
 
@@ -145,7 +164,7 @@ class FailingEnds final : public ModeledEnds {
       }
       const size_t begin = offset_;
       for (uint64_t lines = std::min(demand.lines, ends_.random_.between(1, 6));
-           lines > 0 && offset_ < log_.text.size() && !is_caught_up(); --lines)
+           lines > 0 && offset_ < history_end_.value_or(log_.text.size()) && !is_caught_up(); --lines)
         offset_ = log_.text.find('\n', offset_) + 1;
       task_->has_offered_bad_line |= offset_ > log_.good_bytes;
       return Offer{.kind = Offer::Kind::kSplit, .begin = begin, .end = offset_, .lines = text(begin, offset_)};
@@ -170,6 +189,7 @@ class FailingEnds final : public ModeledEnds {
     }
     // A pacer that has been replaced may still close an epoch, but cannot record it.
     void note_position(Epoch epoch) {
+      if (history_end_) return;
       task_->last[input_] = epoch;
       Position& known = ends_.positions_[epoch.value][input_];
       if (self_ >= known.pacer) known = {self_, offset_};
@@ -183,10 +203,12 @@ class FailingEnds final : public ModeledEnds {
     const std::shared_ptr<TaskMemory> task_;
     const std::string name_ = absl::StrCat("log ", input_);
     size_t offset_ = 0;
+    std::optional<size_t> history_end_;  // It is set in the source of a backfill.
   };
 
   // Returns nothing if one of the lines fails.
-  std::optional<ViewRows> wanted_rows(size_t input, size_t lines, bool is_guarded) const {
+  std::optional<ViewRows> wanted_rows(size_t view, size_t lines, bool is_guarded) const {
+    const size_t input = inputs_of_views_.at(view);
     const auto row = [](int64_t k, int64_t n, const std::string& q) {
       return absl::StrFormat(R"({"k":%d,"n":%d,"q":%s})", k, n, q);
     };
@@ -198,26 +220,32 @@ class FailingEnds final : public ModeledEnds {
       totals[line.k].second += line.v * line.divisor;
       ++rows[row(line.k, line.v, line.divisor == 0 ? "null" : absl::StrCat(line.v))];
     }
-    if (!has_totals_[input]) return rows;
+    if (view == input && !has_totals_[input]) return rows;
     rows.clear();
     for (const auto& [k, total] : totals) ++rows[row(k, total.first, absl::StrCat(total.second))];
     return rows;
   }
 
   void compare(uint64_t epoch, const std::map<size_t, ViewRows>& views) {
-    for (size_t input = 0; input < logs_.size(); ++input) {
+    for (size_t number = 0; number < inputs_of_views_.size(); ++number) {
+      const size_t input = inputs_of_views_[number];
       const TableLog& log = logs_[input];
       const size_t lines = log.lines_before(positions_[epoch][input].offset);
-      const std::optional<ViewRows> wanted = wanted_rows(input, lines, epoch > guarded_after_);
-      const std::string view = absl::StrCat("view ", input, " in epoch ", epoch, ", after ", lines, " lines, ");
-      if (!views.contains(input)) {
-        if (shown_[input] && wanted) verdict_.breach(Invariant::kViewsAdvance, view + "has lost its result");
+      const std::optional<ViewRows> wanted = wanted_rows(number, lines, epoch > guarded_after_);
+      const std::string view = absl::StrCat("view ", number, " in epoch ", epoch, ", after ", lines, " lines, ");
+      if (!views.contains(number)) {
+        // If an update also begins a backfill, a view that it rebuilds waits until its log is filled again (I4).
+        const bool is_rebuilt = inputs_of_views_.size() == 3 && number == input && has_totals_[input] &&
+                                epoch > guarded_after_ && shown_epochs_[number] <= guarded_after_;
+        if (shown_[number] && wanted && !is_rebuilt)
+          verdict_.breach(Invariant::kViewsAdvance, view + "has lost its result");
         continue;
       }
       if (lines < log.lines.size() && log.lines[lines].arrival_ns == 0)
         return verdict_.breach(Invariant::kViewsFilled, view + "is shown");
-      if ((shown_[input] = views.at(input)) != wanted)
+      if ((shown_[number] = views.at(number)) != wanted)
         return verdict_.breach(Invariant::kRecomputed, view + (wanted ? "has other rows" : "reports no error"));
+      shown_epochs_[number] = epoch;
       ++compared_epochs_;
     }
   }
@@ -229,13 +257,15 @@ class FailingEnds final : public ModeledEnds {
   SimSinks sinks_;
   ViewReaders views_;
   std::map<uint64_t, std::array<Position, 2>> positions_;  // By epoch.
-  std::array<std::optional<ViewRows>, 2> shown_;
+  std::vector<size_t> inputs_of_views_ = {0, 1};
+  std::array<std::optional<ViewRows>, 3> shown_;
+  std::array<uint64_t, 3> shown_epochs_ = {};
   uint64_t failures_left_ = 2, guarded_after_ = UINT64_MAX, compared_epochs_ = 0;
 };
 
-StatusOr<NextLayout> plan_failing_tables(const FailingEnds& ends, bool is_guarded, const Graph& settings,
+StatusOr<NextLayout> plan_failing_tables(const FailingEnds& ends, const std::string& text, const Graph& settings,
                                          io::SimRandom* random) {
-  RS_ASSIGN_OR_RETURN(job, parse_job(ends.job_text(is_guarded)));
+  RS_ASSIGN_OR_RETURN(job, parse_job(text));
   std::vector<ResolvedInput> inputs;
   for (size_t input = 0; input < job.inputs(); ++input) {
     const std::string path = absl::StrCat("/in/", input),
@@ -268,7 +298,7 @@ Job make_job_with_failing_tables(const Workload& workload, io::SimWorld* world, 
       workload.knob("epoch_bytes").draw(random.get());
   policy.live_min_ns = static_cast<int64_t>(random->between(10'000, 2'000'000));
   policy.epoch_ns = policy.live_max_ns = 4 * policy.live_min_ns;
-  StatusOr<NextLayout> first = plan_failing_tables(*ends, false, settings, random.get());
+  StatusOr<NextLayout> first = plan_failing_tables(*ends, ends->job_text(false, false), settings, random.get());
   if (!first.ok()) verdict->breach(Invariant::kReason, first.status().ToString());
   RS_CHECK(first.ok(), "the planner accepts the job");
   Job job;
@@ -277,14 +307,20 @@ Job make_job_with_failing_tables(const Workload& workload, io::SimWorld* world, 
   job.mortal = running_tasks(job.graph);
   job.changes = ends;
   const auto is_guarded = std::make_shared<bool>();
+  const bool backfills = workload.knob("backfills").low > 0;
   job.plan_again = [=, layout = uint32_t{0}](const ComparedJob& before) mutable -> StatusOr<NextLayout> {
     const bool guards = *is_guarded || random->below(3) > 0;
-    RS_ASSIGN_OR_RETURN(next, plan_failing_tables(*ends, guards, settings, random.get()));
-    RS_ASSIGN_OR_RETURN(change, continue_job(before, next.identity, {.layout = layout++}, &next.graph));
+    RS_ASSIGN_OR_RETURN(next, plan_failing_tables(*ends, ends->job_text(guards, backfills), settings, random.get()));
+    Graph former = before.graph;  // The planner must take the first input for a log, and the host must not.
+    if (backfills) former.source.connector = next.graph.source.connector = "tail";
+    RS_ASSIGN_OR_RETURN(change,
+                        continue_job({before.identity, former}, next.identity, {.layout = layout++}, &next.graph));
+    next.graph.source.connector = before.graph.source.connector;
     next.origins = std::move(change.groups);
     next.filled = std::move(change.filled);
     next.begins = [=](Epoch last) {
       if ((*is_guarded = guards)) ends->guard_after(last);
+      if (backfills) ends->add_late_view(last);
     };
     return std::move(next);
   };

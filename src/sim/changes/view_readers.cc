@@ -80,6 +80,7 @@ void ViewReaders::apply_page(const std::string& lines) {
   ViewRows rows;
   for (const auto& [key, row] : applied_) ++rows[row];
   const auto version = std::ranges::find(versions_, rows);
+  if (version == versions_.end() && is_hidden_version && is_hidden_version(rows)) return;
   if (version == versions_.end())
     return verdict_.breach(Invariant::kViewReadWhole,
                            absl::StrCat("its ", applied_.size(), " rows are those of no epoch up to ", epoch_));

@@ -25,6 +25,9 @@ class ViewReaders {
   void look();
   void finish();  // The job has ended, so the views must be shown, and the other job must catch up with them.
 
+  // Statements do not see the epochs before a swap that waits for input, but the job that follows a view may get them.
+  std::function<bool(const ViewRows&)> is_hidden_version;
+
  private:
   void read_as_statement();
   bool read_page();  // Returns true if the other job has caught up.

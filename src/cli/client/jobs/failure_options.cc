@@ -31,6 +31,7 @@ Status read_failure_options(const FailureOptions& given, FailurePolicy* policy) 
   if (policy->max_line_bytes > kLargestLineLimitBytes)
     return bad("--max-line " + given.max_line + ": the maximum is 16 MiB", "--max-line 16MiB");
   RS_RETURN_IF_ERROR(read_size_option(given.memory, "--memory", &policy->memory_bytes));
+  RS_RETURN_IF_ERROR(read_size_option(given.backlog, "--backlog", &policy->backlog_bytes));
   if (!given.latency.empty()) {
     policy->latency_ms = static_cast<uint64_t>(parse_duration_ms(given.latency).value_or(0));
     if (policy->latency_ms == 0 || policy->latency_ms > 60'000)

@@ -10,7 +10,7 @@
 
 namespace rs {
 struct FailureOptions {  // As typed; empty: not given.
-  std::string on_error, max_line, batch_timeout, program_memory, program_processes, retry_for, memory, latency;
+  std::string on_error, max_line, batch_timeout, program_memory, program_processes, retry_for, memory, latency, backlog;
 };
 inline constexpr std::pair<std::string_view, std::string FailureOptions::*> kFailureOptions[] = {
     {"--on-error", &FailureOptions::on_error},
@@ -20,6 +20,7 @@ inline constexpr std::pair<std::string_view, std::string FailureOptions::*> kFai
     {"--program-processes", &FailureOptions::program_processes},
     {"--memory", &FailureOptions::memory},
     {"--latency", &FailureOptions::latency},
+    {"--backlog", &FailureOptions::backlog},
     {"--retry-for", &FailureOptions::retry_for}};
 
 struct FailurePolicy {
@@ -28,6 +29,7 @@ struct FailurePolicy {
   uint64_t max_line_bytes = 0;  // 0: the default
   uint64_t memory_bytes = 0;    // 0: the default
   uint64_t latency_ms = 0;      // 0: the default
+  uint64_t backlog_bytes = 0;   // 0: the default
   ProgramLimits limits;
   std::optional<uint64_t> retry_for_ms;  // UINT64_MAX: without limit. Unset: the job's default.
 };

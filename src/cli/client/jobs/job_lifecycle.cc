@@ -321,7 +321,7 @@ class LifecycleCommand {
     }
     if (has(job, "failed_update") && flag_in(accepted, "changing")) return given_up_update(job);
     job["changes"] = changes;
-    for (const char* field : {"changes_views", "warnings"})
+    for (const char* field : {"changes_views", "reads_history", "notices", "warnings"})
       if (has(accepted, field)) job[field] = accepted[field];
     if (flag_in(accepted, "changes_views") && !old_views.is_null()) {
       RS_ASSIGN_OR_RETURN(warnings, await_other_views(job, old_views));

@@ -85,7 +85,7 @@ Status add_policy(const ClientCommand& command, Json* body) {
        {std::pair("max_line_bytes", policy.max_line_bytes), std::pair("batch_timeout_ms", policy.limits.timeout_ms),
         std::pair("program_memory_bytes", policy.limits.memory_bytes),
         std::pair("program_processes", policy.limits.processes), std::pair("memory_bytes", policy.memory_bytes),
-        std::pair("latency_ms", policy.latency_ms)})
+        std::pair("latency_ms", policy.latency_ms), std::pair("backlog_bytes", policy.backlog_bytes)})
     if (number > 0) (*body)[name] = number;
   if (policy.retry_for_ms == kRetryWithoutLimit)
     (*body)["retry_for_ms"] = "forever";

@@ -1,0 +1,93 @@
+#include "engine/task/backlog.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "engine/task/spool.h"
+
+namespace rs {
+namespace {
+constexpr char kPieceEntry = 'P', kDeliveryEntry = 'D';
+constexpr uint64_t kPieceOverheadBytes = 256;
+constexpr size_t kBacklogStepBytes = 1U << 20;
+
+Status damaged_backlog() { return make_error(ErrorId::kStateDamaged, "could not read the backlog of a sink"); }
+}  // namespace
+
+std::string Backlog::piece_entry(const Piece& piece, std::string_view lines) {
+  std::string entry(1, kPieceEntry);
+  for (const uint64_t number : {piece.epoch.value, piece.number, piece.rows}) put_varint(&entry, number);
+  put_fixed(&entry, piece.time_ns);
+  entry.push_back(piece.place ? piece.place->exact ? '\2' : '\1' : '\0');
+  if (piece.place) {
+    put_string(&entry, piece.place->input);
+    put_varint(&entry, piece.place->offset);
+  }
+  return entry.append(lines);
+}
+
+std::string Backlog::delivery_entry(const Delivery& delivery) {
+  std::string entry(1, kDeliveryEntry);
+  for (const uint64_t number :
+       {delivery.position.epoch.value, delivery.position.pieces, delivery.rows, delivery.writer})
+    put_varint(&entry, number);
+  return entry;
+}
+
+void Backlog::count(const Piece& piece, bool is_added) {
+  const uint64_t bytes = piece.lines->size() + kPieceOverheadBytes;
+  rows_ = is_added ? rows_ + piece.rows : rows_ - piece.rows;
+  waiting_bytes_ = is_added ? waiting_bytes_ + bytes : waiting_bytes_ - bytes;
+}
+
+void Backlog::note_delivery(const Delivery& delivery) {
+  RS_CHECK(snapshot_next_ == 0, "the state does not change during a snapshot");
+  delivery_ = delivery;
+  for (; !pieces_.empty() && pieces_.front().end() <= delivery.position; pieces_.pop_front())
+    count(pieces_.front(), false);
+}
+
+Status Backlog::fold(std::string_view payload) {
+  ByteReader in(payload);
+  const char kind = in.fixed<char>();
+  if (kind == kDeliveryEntry) {
+    const Delivery delivery{{Epoch(in.varint()), in.varint()}, in.varint(), in.varint()};
+    if (!in.ok() || !in.done()) return damaged_backlog();
+    note_delivery(delivery);
+    return Ok();
+  }
+  Piece piece{.epoch = Epoch(in.varint()), .number = in.varint()};
+  piece.rows = in.varint();
+  piece.time_ns = in.fixed<int64_t>();
+  if (const auto place = in.fixed<uint8_t>(); place != 0)
+    piece.place = InputPlace{std::string(in.string()), in.varint(), place == 2};
+  if (!in.ok() || kind != kPieceEntry || piece.epoch.value == 0) return damaged_backlog();
+
+  auto place = std::ranges::lower_bound(pieces_, piece.end(), {}, &Piece::end);
+  if (place != pieces_.end() && place->end() == piece.end()) {
+    count(*place, false);
+    place = pieces_.erase(place);
+  }
+  if (in.done() || piece.end() <= delivery_.position) return Ok();
+  piece.lines = spool_.keep(std::make_shared<const std::string>(in.raw(in.remaining())));
+  count(piece, true);
+  pieces_.insert(place, std::move(piece));
+  return Ok();
+}
+
+StatusOr<bool> Backlog::snapshot_step(const Groups& sink) {
+  if (snapshot_next_ == 0) sink(KeyGroup(0), delivery_entry(delivery_));
+  for (size_t bytes = 0; snapshot_next_ < pieces_.size() && bytes < kBacklogStepBytes; ++snapshot_next_) {
+    RS_ASSIGN_OR_RETURN(lines, pieces_[snapshot_next_].lines->read());
+    sink(KeyGroup(0), piece_entry(pieces_[snapshot_next_], *lines));
+    bytes += lines->size() + kPieceOverheadBytes;
+  }
+  if (snapshot_next_ < pieces_.size()) return false;
+  snapshot_next_ = 0;
+  return true;
+}
+
+void Backlog::snapshot(const Groups& /*sink*/) const { RS_CHECK(false, "the snapshot of a backlog is taken in steps"); }
+}  // namespace rs

@@ -1,0 +1,68 @@
+// The rows that a sink has committed to its log, and that its output does not have yet (I5). It is the state of the
+// sink's task, so updates and snapshots carry it like any other (docs/internals/formats/task-log.md).
+#pragma once
+#include <deque>
+#include <optional>
+#include <string>
+
+#include "engine/aggregate.h"
+#include "engine/task/chunk.h"
+
+namespace rs {
+class Spool;
+
+class Backlog final : public AggregateState {
+ public:
+  // The place after all rows of `epoch`, and after the first `pieces` of the next one.
+  struct Position {
+    Epoch epoch = {};
+    uint64_t pieces = 0;
+    auto operator<=>(const Position&) const = default;
+  };
+  // The lines of one chunk.
+  struct Piece {
+    Epoch epoch = {};
+    uint64_t number = 0;  // It counts the pieces of its epoch from 0, including those that have lost all their rows.
+    int64_t time_ns = 0;  // Of its epoch.
+    uint64_t rows = 0;
+    std::optional<InputPlace> place = {};
+    StoredPtr lines = {};
+    Position end() const { return {Epoch(epoch.value - 1), number + 1}; }
+  };
+  struct Delivery {
+    Position position = {};  // The output has all rows before it.
+    uint64_t rows = 0;       // So many it has got from `writer`.
+    uint64_t writer = 0;     // A job that continues a snapshot has another one.
+  };
+
+  // These return payloads for fold(). A piece replaces an earlier one with its number, or without lines removes it.
+  static std::string piece_entry(const Piece& piece, std::string_view lines);
+  static std::string delivery_entry(const Delivery& delivery);
+
+  explicit Backlog(Spool* spool) : spool_(*spool) {}
+
+  const std::deque<Piece>& pieces() const { return pieces_; }  // The oldest is the first.
+  const Delivery& delivery() const { return delivery_; }
+  void note_delivery(const Delivery& delivery);
+  uint64_t waiting_bytes() const { return waiting_bytes_; }  // It includes the memory that describes the pieces.
+
+  Status fold(std::string_view payload) override;
+  StatusOr<bool> snapshot_step(const Groups& sink) override;
+  size_t entry_bytes(std::string_view payload) const override { return payload.size(); }
+  size_t keys() const override { return rows_; }
+  size_t bytes() const override { return 0; }  // The spool bounds the memory of the lines.
+  void snapshot(const Groups& sink) const override;
+  void finals(const Lines& /*sink*/) override {}
+  void track_changes(bool /*on*/) override {}
+  void take_changed(const Lines& /*sink*/) override {}
+
+ private:
+  void count(const Piece& piece, bool is_added);
+
+  Spool& spool_;
+  std::deque<Piece> pieces_;
+  Delivery delivery_;
+  uint64_t rows_ = 0, waiting_bytes_ = 0;
+  size_t snapshot_next_ = 0;  // The piece at which a snapshot continues.
+};
+}  // namespace rs

@@ -1,0 +1,256 @@
+#include "engine/task/backlog_sink.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/failpoint.h"
+#include "base/hash.h"
+#include "base/variants.h"
+#include "engine/errors/rejected_rows.h"
+#include "engine/log/task_log.h"
+#include "engine/task/lost_commits.h"
+
+namespace rs {
+namespace {
+constexpr size_t kBacklogAppendsAtOnce = 8;
+constexpr uint64_t kBacklogPartBytes = 32U << 20;
+constexpr int64_t kDrainPatienceNs = 2 * kSecond;
+constexpr int64_t kFirstReopenNs = kSecond, kLongestReopenNs = 30 * kSecond;
+
+std::string origin_in_piece(const Backlog::Piece& piece, uint64_t begin) {
+  if (!piece.place) return absl::StrCat("epoch ", piece.epoch.value);
+  InputPlace place = *piece.place;
+  if (place.exact) place.offset += begin;
+  return place_text(place);
+}
+
+std::string message_with_advice(const Status& why) {
+  const ErrorReport report = report_of(why);
+  const auto next = std::ranges::find(report.details, "next", &ErrorDetails::value_type::first);
+  return next == report.details.end() ? report.message : absl::StrCat(report.message, "; ", next->second);
+}
+}  // namespace
+
+BacklogSink::BacklogSink(Host host)
+    : host_(std::move(host)),
+      writer_(hash64(spec().config)),
+      started_ns_(host_.world.clock->now_ns()),
+      backlog_(host_.spool) {
+  RS_CHECK(host_.world.sinks != nullptr && spec().mode == SinkMode::kToken, "only a sink with appends has a backlog");
+}
+
+bool BacklogSink::is_full() const { return !is_draining_ && backlog_.waiting_bytes() >= backlog_limit(host_.graph); }
+
+// A new incarnation needs a moment to reach the output, however old its rows are.
+int64_t BacklogSink::patience_ns() const {
+  RS_CHECK(!is_empty(), "a row is waiting");
+  io::Clock& clock = *host_.world.clock;
+  return kDrainPatienceNs - std::min(clock.wall_ns() - backlog_.pieces().front().time_ns, clock.now_ns() - started_ns_);
+}
+
+Epoch BacklogSink::settled_epoch(bool is_logged) const {
+  const bool is_settled = is_empty() ? is_logged && !has_unlogged_delivery_
+                                     : !failure_.empty() || (is_draining_ && has_rejected_rows()) || patience_ns() <= 0;
+  return is_settled ? Epoch(UINT64_MAX) : logged_through_;
+}
+
+Deadline BacklogSink::deadline(const TimeProgress& /*progress*/) {
+  return has_rejected_rows() || has_unlogged_delivery_ ? Deadline{.epoch_micros = 0} : Deadline();
+}
+
+Status BacklogSink::log_piece(const Backlog::Piece& piece, std::string_view lines) {
+  changes_.push_back({.kind = PayloadKind::kEntries,
+                      .payload = std::make_shared<const std::string>(Backlog::piece_entry(piece, lines))});
+  return backlog_.fold(*changes_.back().payload);
+}
+
+StatusOr<bool> BacklogSink::run(const ClosedEpoch& closed, io::Wake* /*wake*/) {
+  if (next_.epoch != closed.epoch) next_ = {closed.epoch};
+  for (const Chunk& chunk : std::exchange(input_, {}))
+    if (chunk.bytes() > 0)
+      RS_RETURN_IF_ERROR(
+          log_piece({closed.epoch, next_.pieces++, closed.time_ns, chunk.tuples, chunk.place}, *chunk.payload));
+  RS_RETURN_IF_ERROR(set_aside_rejected(closed.epoch));
+  if (std::exchange(has_unlogged_delivery_, false))
+    changes_.push_back({.kind = PayloadKind::kEntries,
+                        .payload = std::make_shared<const std::string>(Backlog::delivery_entry(backlog_.delivery()))});
+  logging_through_ = is_empty() ? closed.epoch : backlog_.pieces().front().end().epoch;
+  return true;
+}
+
+// E21: one commit takes the rows out of the backlog and gives them to the quarantine. Nothing is appended until then.
+Status BacklogSink::set_aside_rejected(Epoch epoch) {
+  uint32_t chunks = 0;
+  for (auto& [end, rows] : std::exchange(rejected_, {})) {
+    Backlog::Piece piece = *std::ranges::lower_bound(backlog_.pieces(), end, {}, &Backlog::Piece::end);
+    RS_ASSIGN_OR_RETURN(lines, piece.lines->read());
+    std::ranges::sort(rows, {}, &Rejection::begin);
+    std::string rest, texts;
+    uint64_t next = 0;
+    for (const Rejection& row : rows) {
+      rest.append(*lines, next, row.begin - next);
+      texts += row.text;
+      next = row.begin + row.size;
+    }
+    piece.rows -= std::min<uint64_t>(piece.rows, rows.size());
+    if (piece.place) piece.place->exact = false;
+    RS_RETURN_IF_ERROR(log_piece(piece, rest.append(*lines, next)));
+    host_.quarantine->made(
+        0, make_chunk(epoch, {host_.id, UINT64_MAX, chunks++}, PayloadKind::kLines, std::move(texts), rows.size()));
+    host_.counters->quarantined_rows.add(rows.size());
+    awaits_commit_ = !broken(Variant::kBacklogRejectsEarly);
+  }
+  return Ok();
+}
+
+Status BacklogSink::note_durable() {
+  changes_.clear();
+  awaits_commit_ = false;
+  logged_through_ = logging_through_;
+  next_ = {};
+  report();
+  return Ok();
+}
+
+StatusOr<int64_t> BacklogSink::deliver() {
+  const int64_t now_ns = host_.world.clock->now_ns();
+  if (sink_ == nullptr && now_ns >= reopen_ns_) {
+    last_token_.clear();
+    sink_ = host_.world.sinks->open(host_.id, host_.self, spec().path, &last_token_, host_.woken);
+    if (host_.quarantine != nullptr) sink_->find_all_rejected();
+  }
+  int64_t timer_ns = kNever;
+  const Status stepped = sink_ != nullptr ? step_output(&timer_ns) : Ok();
+  const std::optional<ErrorId> id = error_id(stepped);
+  if (!stepped.ok() && (!id || id == ErrorId::kWriterFenced || id == ErrorId::kFsFenced)) return stepped;
+  if (!stepped.ok()) close_after_failure(stepped, now_ns);
+  report();
+  if (sink_ == nullptr) return reopen_ns_;
+  const int64_t left_ns = is_empty() ? 0 : patience_ns();
+  return left_ns > 0 ? std::min(timer_ns, now_ns + left_ns) : timer_ns;
+}
+
+// An output without tokens would get the rows before a rejected one again with each attempt.
+void BacklogSink::close_after_failure(const Status& why, int64_t now_ns) {
+  const bool would_repeat_rows = error_id(why) == ErrorId::kRowRejected && !sink_->keeps_tokens();
+  const int64_t pause_ns = std::min(kFirstReopenNs << std::min(failures_++, 8U), kLongestReopenNs);
+  reopen_ns_ = would_repeat_rows ? kNever : now_ns + pause_ns;
+  sink_.reset();
+  is_open_ = false;
+  appends_.clear();
+  committed_ = 0;
+  rejected_.clear();
+  host_.world.events->task_waits_for_server(host_.id, "");
+  const std::string failure = message_with_advice(why);
+  if (std::exchange(failure_, failure) != failure)
+    host_.world.events->task_noted(host_.id, "a sink has failed, and its rows are waiting: " + failure);
+}
+
+Status BacklogSink::step_output(int64_t* timer_ns) {
+  for (bool has_appended = true; std::exchange(has_appended, false);) {
+    const int64_t wanted_ns = sink_->step();
+    Status status = sink_->status();
+    if (!is_open_ && absl::IsUnavailable(status)) return Ok();
+    if (is_open_) take_commits();
+    RS_RETURN_IF_ERROR(status);
+    *timer_ns = wanted_ns;
+    if (!std::exchange(is_open_, true)) RS_RETURN_IF_ERROR(take_token());
+    RS_RETURN_IF_ERROR(take_rejected());
+    for (bool goes_on = true; goes_on; has_appended |= goes_on) {
+      RS_ASSIGN_OR_RETURN(is_appended, append_next());
+      goes_on = is_appended;
+    }
+  }
+  if (is_empty()) failure_.clear();
+  return Ok();
+}
+
+// E12: the output may have appends that the log does not know of.
+Status BacklogSink::take_token() {
+  const Backlog::Delivery known = backlog_.delivery();
+  const uint64_t rows = known.writer == writer_ ? known.rows : 0;
+  if (!sink_->keeps_tokens() || broken(Variant::kBacklogIgnoresToken)) return Ok();
+  RS_ASSIGN_OR_RETURN(token, last_token_.empty() ? TokenRecord() : decode_token(last_token_));
+  if (token.tuples < rows && host_.world.sinks->may_rewind(host_.id)) {
+    const Status loss = lost_output_error(spec(), rows - token.tuples);
+    RS_RETURN_IF_ERROR(accept_lost_commits(host_.graph, host_.id, host_.id, loss, host_.world.events));
+  }
+  const Backlog::Position position = std::max(known.position, {token.inbox.last, token.part.chunks});
+  if (position != known.position || token.tuples != rows) note_delivery({position, token.tuples, writer_});
+  return Ok();
+}
+
+void BacklogSink::note_delivery(const Backlog::Delivery& delivery) {
+  backlog_.note_delivery(delivery);
+  has_unlogged_delivery_ = true;
+}
+
+void BacklogSink::take_commits() {
+  for (const uint64_t committed = sink_->committed(); committed_ < committed; ++committed_, appends_.pop_front()) {
+    failpoint("backlog.delivered");
+    const Backlog::Delivery& known = backlog_.delivery();
+    note_delivery({appends_.at(0).end, (known.writer == writer_ ? known.rows : 0) + appends_[0].rows, writer_});
+    failure_.clear();
+    failures_ = 0;
+  }
+}
+
+Status BacklogSink::take_rejected() {
+  const std::vector<RejectedRow> rows = sink_->take_rejected();
+  for (const RejectedRow& row : rows) {
+    size_t index = row.piece;
+    for (size_t append = 0; append < row.append; ++append) index += appends_.at(append).pieces;
+    const Backlog::Piece& piece = backlog_.pieces().at(index);
+    RS_ASSIGN_OR_RETURN(lines, piece.lines->read());
+    RS_CHECK(row.size > 0 && row.begin + row.size <= lines->size(), "a sink reports rows of what it was given");
+    RejectedRows::Found found{
+        .row = {}, .line = lines->substr(row.begin, row.size - 1), .where = origin_in_piece(piece, row.begin)};
+    std::ranges::replace(found.line, '\n', kCellBreak);
+    if (host_.quarantine == nullptr) return rejection_error(host_.graph, found, row.why);
+    rejected_[piece.end()].push_back({row.begin, row.size, quarantine_text(found, row.why, sink_->key())});
+  }
+  if (!rows.empty()) appends_.clear();
+  return Ok();
+}
+
+// An append is one epoch, or a part of one if the output limits its size. Returns false if none can be made now.
+StatusOr<bool> BacklogSink::append_next() {
+  const std::deque<Backlog::Piece>& pieces = backlog_.pieces();
+  size_t next = 0;
+  uint64_t rows = backlog_.delivery().writer == writer_ ? backlog_.delivery().rows : 0;
+  for (const Append& append : appends_) {
+    next += append.pieces;
+    rows += append.rows;
+  }
+  if (next == pieces.size() || pieces[next].epoch == next_.epoch || appends_.size() >= kBacklogAppendsAtOnce ||
+      has_rejected_rows() || awaits_commit_ || sink_->is_congested())
+    return false;
+
+  const uint64_t most = sink_->most_append_bytes(),
+                 limit = most == UINT64_MAX ? most : std::min(most, kBacklogPartBytes);
+  const Epoch epoch = pieces[next].epoch;
+  const auto continues = [&] { return next < pieces.size() && pieces[next].epoch == epoch; };
+  Append append;
+  for (uint64_t bytes = 0; continues() && bytes < limit; ++next, ++append.pieces) {
+    RS_RETURN_IF_ERROR(sink_->write_stored(pieces[next].lines));
+    bytes += pieces[next].lines->size();
+    append.rows += pieces[next].rows;
+  }
+  append.end = continues() ? pieces[next - 1].end() : Backlog::Position{epoch};
+  sink_->append(encode_token({rows + append.rows, {.last = append.end.epoch}, {append.end.pieces}}), {});
+  appends_.push_back(append);
+  return true;
+}
+
+void BacklogSink::report() const {
+  TaskCounters& counters = *host_.counters;
+  counters.tuples_out.set(backlog_.delivery().rows);
+  counters.state_keys.set(backlog_.keys());
+  const int64_t age_ns = is_empty() ? 0 : host_.world.clock->wall_ns() - backlog_.pieces().front().time_ns;
+  counters.symptoms.set_backlog({.rows = backlog_.keys(), .is_full = is_full(), .failure = failure_},
+                                host_.world.clock->now_ns() - age_ns);
+}
+}  // namespace rs

@@ -1,0 +1,105 @@
+#include "lifecycle/changed_inputs.h"
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/error.h"
+#include "base/time.h"
+#include "engine/source/input_slots.h"
+#include "operators/ends/rows/rows.h"
+
+namespace rs {
+void assign_slots(const Graph& before, const InputOrigins& inputs, const std::set<uint32_t>& replayed, Graph* after) {
+  std::vector<uint32_t>& slots = after->input_slots = {};
+  uint32_t next = slot_count(before);
+  for (const std::optional<uint32_t> old : inputs)
+    slots.push_back(old && !replayed.contains(slot_of_input(before, *old)) ? slot_of_input(before, *old) : next++);
+  const Graph ordered = in_slot_order(before);
+  after->dropped_inputs.clear();
+  for (uint32_t slot = 0; slot < slot_count(before); ++slot)
+    if (std::ranges::count(slots, slot) == 0) after->dropped_inputs.push_back({ordered.source_of(slot)});
+  if (after->dropped_inputs.empty() && std::ranges::is_sorted(slots) && next == slot_count(before) &&
+      before.input_slots.empty())
+    slots.clear();
+}
+
+std::string name_of_slot(const ComparedJob& job, uint32_t slot) {
+  for (size_t input = 0; input < job.graph.inputs(); ++input)
+    if (slot_of_input(job.graph, input) == slot) return input_name(job.identity, input);
+  return "an input";
+}
+
+Status check_slots(const ComparedJob& before, const Graph& after) {
+  if (slot_count(after) > kMaxInputs)
+    return make_error(ErrorId::kUpdateRefused,
+                      absl::StrCat("a job can have ", kMaxInputs, " inputs in its life, counting each replay as one"),
+                      {{"next", "start it over with --fresh, and with stale=delete after each table of PostgreSQL"}});
+  if (slot_count(after) > slot_count(before.graph) && after.sources.size() > 1)
+    return update_refused("a job in which several tasks read the input can neither gain an input nor replay one");
+  return Ok();
+}
+
+Status check_reading(const ComparedJob& before, const InputOrigins& inputs, const InputChanges& changes,
+                     const Graph& after) {
+  const auto form_of = [](const Graph& graph, size_t input) {
+    const std::vector<OperatorSpecPtr>& chain = chain_of(graph.tasks[0], input);
+    return chain.empty() ? "" : reading_form(*chain[0]);
+  };
+  for (size_t input = 0; input < inputs.size(); ++input) {
+    if (!inputs[input] || form_of(before.graph, *inputs[input]) == form_of(after, input)) continue;
+    const auto replayed = changes.replayed.find(slot_of_input(before.graph, *inputs[input]));
+    if (replayed == changes.replayed.end() || !replayed->second.has_other_files)
+      return update_refused("the columns or the format of the source would be read differently");
+  }
+  return Ok();
+}
+
+void list_inputs(const ComparedJob& before, const JobIdentity& identity, const Graph& after, JobChange* change) {
+  const auto list = [change](const std::string& verb, const std::string& name, const char* rest) {
+    if (!absl::EndsWith(name, ":idle")) change->lines.push_back(verb + name + rest);
+  };
+  for (size_t input = 0; input < after.inputs(); ++input) {
+    if (slot_of_input(after, input) < slot_count(before.graph)) continue;
+    const std::string name = input_name(identity, input);
+    change->inputs[input] ? list("read ", name, " again") : list("add the input ", name, "");
+  }
+  for (uint32_t old = 0; old < before.graph.inputs(); ++old)
+    if (std::ranges::count(change->inputs, std::optional(old)) == 0)
+      list("drop the input ", input_name(before.identity, old), "");
+}
+
+StatusOr<InputChanges> examine_inputs(const ComparedJob& before, const ChangeOptions& options, const Graph& after,
+                                      JobChange* change) {
+  InputChanges changes;
+  for (size_t old = 0; old < before.graph.inputs(); ++old)
+    changes.age_micros = std::max(
+        changes.age_micros, (options.wall_ns - (before.graph.source_of(old).dates.first_start + 1) * kSecond) / 1000);
+  for (uint32_t slot = 0; slot < slot_count(before.graph); ++slot) changes.names[slot] = name_of_slot(before, slot);
+  for (size_t input = 0; input < after.inputs(); ++input) {
+    const std::optional<uint32_t> old = change->inputs[input];
+    if (!old) continue;
+    const uint32_t slot = slot_of_input(before.graph, *old);
+    changes.next_slots[slot] = slot_of_input(after, input);
+    const bool is_backfilled = options.backfilled.contains(slot);
+    if (changes.next_slots[slot] == slot && !is_backfilled) continue;
+    RS_ASSIGN_OR_RETURN(remaining, options.examine ? options.examine(input, slot) : RemainingInput());
+    if (std::ranges::count(before.graph.tasks[0].missed_slots, slot) > 0) {
+      remaining.missing = changes.names[slot] + " lacks the rows from before the restore with --restart-input";
+      remaining.has_current_rows = false;
+    }
+    if (!remaining.missing.empty() && !remaining.has_current_rows)
+      change->warnings.push_back(
+          absl::StrCat(is_backfilled ? "the backfill" : "the replay", " reads what is there now: ", remaining.missing));
+    changes.replayed[slot] = std::move(remaining);
+    if (!is_backfilled) change->replayed.insert(input);
+  }
+  return changes;
+}
+
+bool has_finite_input(const Graph& graph, const std::set<uint32_t>& slots) {
+  for (size_t input = 0; input < graph.inputs(); ++input)
+    if (!graph.source_of(input).endless && slots.contains(slot_of_input(graph, input))) return true;
+  return false;
+}
+}  // namespace rs
