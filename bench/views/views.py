@@ -40,7 +40,8 @@ class Job:
         self.url = server.conninfo()
 
     def start(self) -> None:
-        self.process = subprocess.Popen(self.command, cwd=self.folder, env=self.environment, stderr=subprocess.PIPE, text=True)
+        self.process = subprocess.Popen(self.command, cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL,
+                                        stderr=subprocess.PIPE, text=True)
         assert self.process.stderr
         if self.serves:
             self.url = next(line for line in self.process.stderr if "serving views at" in line).split()[-1] + "?sslmode=disable"
@@ -66,6 +67,7 @@ def running(options: argparse.Namespace, server: Any, script: str, serves: bool 
     os.makedirs(options.folder, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=options.folder) as folder:
         Path(folder, "log").write_text(log)
+        Path(folder, "tiny").touch()
         job = Job(options.binary, server, folder, script, serves)
         job.start()
         try:
@@ -282,6 +284,81 @@ def fill(options: argparse.Namespace) -> Result:
                      "sending the statement until the client has read the right sum.", {OURS: {"s": times}})
 
 
+@contextlib.contextmanager
+def changing(job: Job, rows: int, waits: list[float]) -> Iterator[None]:
+    """Appends 5,000 changes a second to the job's log, and appends the longest time that one has taken to show."""
+    ended, written, longest = threading.Event(), [time.monotonic()], [0.0]
+    base = time.time_ns() // 1000
+
+    def write() -> None:
+        with open(job.folder / "log", "a", encoding="ascii") as log:
+            while not ended.wait(max(0.0, written[0] + len(written) / 100 - time.monotonic())):
+                changes = [(account, 1) for account in random.sample(range(1, rows), 49)] + [(0, base + len(written))]
+                written.append(time.monotonic())
+                log.write("".join(f'{{"id":{account},"balance":{balance}}}\n' for account, balance in changes))
+                log.flush()
+
+    def read() -> None:
+        with require("psycopg").connect(job.url, autocommit=True) as reader:
+            while True:
+                has_ended = ended.is_set()
+                shown = max(0, reader.execute(LOOKUP + "0").fetchone()[0] - base)
+                if shown + 1 < len(written):
+                    longest[0] = max(longest[0], time.monotonic() - written[shown + 1])
+                elif has_ended:
+                    return
+                time.sleep(0.005)
+    threads = [threading.Thread(target=work) for work in (write, read)]
+    for thread in threads:
+        thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        for thread in threads:
+            thread.join()
+        waits.append(longest[0])
+
+
+def statements(options: argparse.Namespace) -> Result:
+    """Statements beside a large table that changes"""
+    rows = 10_000 if options.short else 5_000_000
+    script = ("CREATE TABLE accounts (id bigint, balance bigint) FROM 'json:tail:log changes=upserts key=id';"
+              "CREATE TABLE tiny (id bigint) FROM 'json:tail:tiny changes=upserts key=id'")
+    work = {"create a view of the tiny table": ("CREATE MATERIALIZED VIEW one AS SELECT count(*) FROM tiny", "FROM one", 0),
+            "create a view of the large table": ("CREATE MATERIALIZED VIEW total AS SELECT sum(id) FROM accounts",
+                                                 "FROM total", rows * (rows - 1) // 2),
+            "drop that view": ("DROP MATERIALIZED VIEW total", "FROM one", 0)}
+    times: dict[str, list[float]] = {name: [] for name in ("first load", *work, "first answer after kill -9")}
+    waits: dict[str, list[float]] = {name: [] for name in work}
+    log = "".join(f'{{"id":{account},"balance":0}}\n' for account in range(rows))
+    with PostgresServer({}) as server:
+        for _ in range(MIN_RUNS):
+            with running(options, server, script, True, log) as job:
+                start = time.monotonic()
+                job.await_balance(rows - 1, 0)
+                times["first load"].append(time.monotonic() - start)
+                with require("psycopg").connect(job.url, autocommit=True) as client:
+                    for name, (statement, query, answer) in work.items():
+                        with changing(job, rows - 1, waits[name]):
+                            start = time.monotonic()
+                            client.execute(statement)
+                            if client.execute(query).fetchone() != (answer,):
+                                raise OSError(f"{query} is wrong")
+                            times[name].append(time.monotonic() - start)
+                job.kill()
+                job.command.remove(script)
+                start = time.monotonic()
+                job.start()
+                job.await_balance(rows - 1, 0)
+                times["first answer after kill -9"].append(time.monotonic() - start)
+    lines = [[name, str(MIN_RUNS), spread(found), spread(waits[name]) if name in waits else ""] for name, found in times.items()]
+    return Result(f"A job serves a file of upserts with {rows:,} rows, and an empty table. During each statement the file gets "
+                  "5,000 changes a second, and a client notes the longest time until one of them shows.\n\n"
+                  + table(["", "runs", "time, s", "longest wait of a change, s"], lines),
+                  flattened("value", {"time": times, "wait": waits}))
+
+
 def usage_of(pids: list[int]) -> tuple[float, float]:
     """Returns the proportional set size of the processes in MB, and their seconds of CPU."""
     sizes = [re.findall(r"^Pss: +(\d+)", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE)[0] for pid in pids]
@@ -327,5 +404,5 @@ def many(options: argparse.Namespace) -> Result:
 
 
 if __name__ == "__main__":
-    PARTS = [lookups, indexed, freshness, changes, recovery, fill, many]
+    PARTS = [lookups, indexed, freshness, changes, recovery, fill, statements, many]
     sys.exit(measure_parts("views", command_line("views", __doc__, PARTS).parse_args()))
