@@ -1,4 +1,4 @@
-# The toolchain that cross-compiles for arm64 on Debian 12. `./dev arm64` installs it and fills the sysroot.
+# The toolchain that cross-compiles for Debian 12 on arm64. `./dev arm64` installs it and fills the sysroot.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)

@@ -39,5 +39,11 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   set_target_properties(rainstorm_static PROPERTIES
     OUTPUT_NAME rainstorm RUNTIME_OUTPUT_DIRECTORY ${static} SKIP_BUILD_RPATH ON LINK_DEPENDS ${static}/lib/libisal.a
     LINK_OPTIONS "-static-pie;-s;-Wl,-z,relro,-z,now,-z,noexecstack,--gc-sections")
+  # A libstdc++ that was built for an older glibc refers to these weakly, so a static link would leave them null.
+  foreach(function cond_broadcast cond_destroy cond_signal cond_wait create detach getspecific join key_create key_delete
+          mutex_lock mutex_unlock once rwlock_rdlock rwlock_unlock rwlock_wrlock setspecific)
+    target_link_options(rainstorm_static PRIVATE LINKER:--undefined=pthread_${function})
+  endforeach()
+  target_link_options(rainstorm_static PRIVATE LINKER:--undefined=sched_yield)
   rs_install(rainstorm_static COMPONENT static EXCLUDE_FROM_ALL)
 endif()

@@ -1,12 +1,25 @@
 # How everything is compiled. One flavour for each preset; SIMD is chosen at run time, so there is no -march.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and the scan would read each source once more.
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(RS_SANITIZE "" CACHE STRING "address | thread | empty")
 option(RS_FUZZERS "With RS_SANITIZE=address, record the coverage that guides the fuzzers" ON)
 option(RS_WERROR "Treat warnings as errors, as development and CI do" OFF)
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
+  message(FATAL_ERROR "RainStorm needs GCC 16, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "Remove ${CMAKE_BINARY_DIR}, and build with ./dev.")
+endif()
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # By itself, it would take Debian's older standard library.
+  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc_directory)
+  add_compile_options(--gcc-install-dir=${gcc_directory})
+  add_link_options(--gcc-install-dir=${gcc_directory} -static-libstdc++)
+endif()
 
 find_program(CCACHE ccache)
 if(CCACHE)
@@ -26,6 +39,7 @@ endif()
 
 add_compile_options(-Wall -Wextra $<$<BOOL:${RS_WERROR}>:-Werror> -Wno-missing-field-initializers -fno-omit-frame-pointer
                     -fstack-protector-strong)
+add_compile_options(-Wno-cpp)  # Debian's Abseil includes <ciso646>, of which the standard library warns.
 # GCC saves about a tenth of its time if it collects garbage only above 1 GiB.
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")

@@ -3,7 +3,7 @@
 find_program(RS_NODE NAMES node nodejs)
 find_program(RS_NPM npm)
 if(NOT RS_NODE OR NOT RS_NPM)
-  message(FATAL_ERROR "Building the web page needs Node.js 18 or later, and npm. ./dev setup installs them.")
+  message(FATAL_ERROR "Building the web page needs Node.js 26 or later, and npm. ./dev setup installs them.")
 endif()
 
 find_program(RS_MKDOCS mkdocs HINTS /usr/bin)

@@ -5,9 +5,10 @@
 
 A line is `USER ok|failed ADDRESS`. Times are those at which the lines arrive, so this is meant for a live source.
 """
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from rainstorm import Batch, Context, Output, operator, run
+from rainstorm import Batch, Context, operator, run
 
 LIMIT = 5
 WINDOW_S = 600
@@ -20,7 +21,7 @@ class User:
 
 
 @operator(expire=WINDOW_S)
-def alert(batch: Batch, ctx: Context[User]) -> Output:
+def alert(batch: Batch, ctx: Context[User]) -> Iterator[str]:
     for name, line in batch:
         _, result, address = line.split()
         if result != "failed":
@@ -36,7 +37,7 @@ def alert(batch: Batch, ctx: Context[User]) -> Output:
 
 
 @alert.on_timer
-def clear(name: str, ctx: Context[User]) -> Output:
+def clear(name: str, ctx: Context[User]) -> Iterator[str]:
     del ctx.state[name]
     yield f"CLEAR {name}"
 

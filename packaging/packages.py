@@ -30,7 +30,7 @@ SUMMARY = "Parallel Unix pipelines with exactly-once results, even after crashes
 METADATA = f"Metadata-Version: 2.1\nName: rainstorm\nVersion: {VERSION}\nSummary: {SUMMARY}\nLicense: Apache-2.0\n"
 # The Debian packages whose code is in the binary. Their licences ask that their notices go with it.
 LINKED = """libabsl-dev libboost1.81-dev libbrotli-dev libbsd-dev libc6-dev libcli11-dev libedit-dev libexpat1-dev libfmt-dev
-    liblmdb-dev liblz4-dev libncurses-dev libprotobuf-dev libre2-dev libsnappy-dev libspdlog-dev libssl-dev libstdc++6
+    liblmdb-dev liblz4-dev libncurses-dev libprotobuf-dev libre2-dev libsnappy-dev libspdlog-dev libssl-dev
     libxxhash-dev libyaml-cpp-dev libzstd-dev nlohmann-json3-dev zlib1g-dev""".split()
 # The notices of the libraries that packaging/static-library builds. Each begins with "SOURCE VERSION, from ORIGIN".
 BUILT = ["build/release/static/share/isal", *(f"build/libraries/share/{name}" for name in ("rdkafka", "pq", "curl"))]
@@ -50,6 +50,8 @@ def library_notices() -> list[str]:
     for package in LINKED:
         source = run("dpkg-query", "-W", "-f=${source:Package} ${source:Version}\n", package).splitlines()[0]
         found.append(f"{source}, from Debian\n\n" + Path("/usr/share/doc", package, "copyright").read_text("utf-8"))
+    compiler = run("g++", "-dumpfullversion").strip()  # Its runtime libraries have the same licence in each version.
+    found.append(f"libstdc++ {compiler}, from GCC\n\n" + Path("/usr/share/doc/libstdc++6/copyright").read_text("utf-8"))
     return found + [(ROOT / path).read_text("utf-8") for path in BUILT]
 
 

@@ -69,7 +69,7 @@ class Declarations(unittest.TestCase):
         self.write("test/sql/make", "no suite: it writes a fixture.")
         commands = "\n".join(cmake_commands(declarations(self.root), Path("/built"), {"new": 7, "removed": 1}))
         (self.root / "CMakeLists.txt").write_text(
-            f"cmake_minimum_required(VERSION 3.25)\nproject(p NONE)\nenable_testing()\n{commands}\n")
+            f"cmake_minimum_required(VERSION 4.4)\nproject(p NONE)\nenable_testing()\n{commands}\n")
         subprocess.run(["cmake", "-S", self.root, "-B", self.root / "b"], check=True, capture_output=True)
         listing = json.loads(subprocess.check_output(["ctest", "--test-dir", self.root / "b", "--show-only=json-v1"]))
         short, long = ({each["name"]: each["value"] for each in test["properties"]} for test in listing["tests"])

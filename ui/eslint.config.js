@@ -13,6 +13,7 @@ export default [
     plugins: { "react-hooks": hooks },
     rules: {
       ...hooks.configs.recommended.rules,
+      "react-hooks/immutability": "off", // It serves React's compiler, and does not recognize the refs of Preact.
       eqeqeq: ["error", "smart"],
       "max-lines": ["error", 300],
       "max-lines-per-function": ["error", 70],

@@ -3,7 +3,7 @@
 """Measures exactly-once jobs from Kafka to Kafka beside Flink, Kafka Streams and a bare librdkafka loop, Avro beside
 JSON, and loading a PostgreSQL table beside psql. It starts the servers on loopback, and checks every result.
 
-It takes about ten minutes, and needs Maven, Java 17 and PostgreSQL. To tune RainStorm without waiting for the peers:
+It takes about ten minutes, and needs Maven, Java 25 and PostgreSQL. To tune RainStorm without waiting for the peers:
 
   ./dev bench connectors -k filter --engines process,loop --runs 1
 """

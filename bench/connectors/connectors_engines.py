@@ -238,5 +238,5 @@ def build_bare_loop(place: Place) -> None:
     """Links bounds/kafka.cc with the same librdkafka as RainStorm."""
     source, program, libraries = Path(ROOT, "bench/bounds/kafka.cc"), Path(place.path("bin/kafka")), Path(ROOT, "build/libraries")
     if is_stale(program, [source]):
-        subprocess.run([os.environ.get("CXX", "g++"), "-std=c++20", "-O2", "-pthread", f"-I{libraries}/include", source,
+        subprocess.run([os.environ.get("CXX", "g++"), "-std=c++23", "-O2", "-pthread", f"-I{libraries}/include", source,
                         libraries / "lib/librdkafka.a", "-lssl", "-lcrypto", "-lzstd", "-lz", "-o", program], check=True)

@@ -62,7 +62,7 @@ class Place:
         for name in BOUNDS:
             if self.has_bound(name) and os.path.getmtime(self.path("bin", name)) > newest_source:
                 continue
-            done = subprocess.run(["g++", "-std=c++20", "-O3", "-march=native", "-pthread",
+            done = subprocess.run(["g++", "-std=c++23", "-O3", "-march=native", "-pthread",
                                    os.path.join(ROOT, "bench", "bounds", name + ".cc"), "-o", self.path("bin", name)],
                                   capture_output=True, text=True)
             if done.returncode:

@@ -1,7 +1,7 @@
 #!/usr/bin/env tools/python
 """Runs the 23 queries of Nexmark in SQL on RainStorm and on Flink, as live jobs, and compares every answer with DuckDB's.
 
-The part `process` takes up to 45 minutes, and `long` about an hour. They need Cargo, Maven, Java 17 and 40 GB of disk. The events
+The part `process` takes up to 45 minutes, and `long` about an hour. They need Cargo, Maven, Java 25 and 40 GB of disk. The events
 are generated once, into data/ of the working directory. To tune a query without waiting for Flink:
 
   ./dev bench nexmark -k alone --queries q5,q8 --events 1000000

@@ -1,26 +1,27 @@
 #!/usr/bin/env python3
 """The operators of python_operators.py: operators.py map|parse|count|mark."""
 import sys
+from collections.abc import Iterator
 from typing import Any
 
 from loops import record
-from rainstorm import Batch, Context, Operator, Output, operator, run
+from rainstorm import Batch, Context, Operator, operator, run
 
 
 @operator
-def upper(batch: Batch, ctx: Context[None]) -> Output:
+def upper(batch: Batch, ctx: Context[None]) -> Iterator[str]:
     for line in batch.lines:
         yield line.upper()
 
 
 @operator
-def parse(batch: Batch, ctx: Context[None]) -> Output:
+def parse(batch: Batch, ctx: Context[None]) -> Iterator[str]:
     for line in batch.lines:
         yield record(line)
 
 
 @operator
-def count(batch: Batch, ctx: Context[int]) -> Output:
+def count(batch: Batch, ctx: Context[int]) -> Iterator[str]:
     state = ctx.state
     for key in batch.keys:
         state[key] = total = state.get(key, 0) + 1
@@ -28,7 +29,7 @@ def count(batch: Batch, ctx: Context[int]) -> Output:
 
 
 @operator
-def mark(batch: Batch, ctx: Context[int]) -> Output:
+def mark(batch: Batch, ctx: Context[int]) -> Iterator[str]:
     """Counts by key, but emits the line itself, so that the benchmark can tell when each one arrives."""
     for key, line in batch:
         ctx.state[key] = ctx.state.get(key, 0) + 1

@@ -1,5 +1,5 @@
 #!/usr/bin/env tools/python
-"""Measures jobs whose rows change. The contest with Flink needs Maven and Java 17."""
+"""Measures jobs whose rows change. The contest with Flink needs Maven and Java 25."""
 from __future__ import annotations
 
 import argparse

@@ -19,7 +19,8 @@ PACKAGE = os.path.dirname(__file__)
 
 def take_standard_streams() -> tuple[io.BufferedReader, IO[bytes]]:
     """Returns private copies of stdin and stdout. Whatever else writes to stdout, even a child process, then goes to stderr."""
-    source, sink = io.BufferedReader(io.FileIO(os.dup(0)), BUFFER_BYTES), open(os.dup(1), "wb", BUFFER_BYTES)
+    source: io.BufferedReader = io.BufferedReader(io.FileIO(os.dup(0)), BUFFER_BYTES)
+    sink = open(os.dup(1), "wb", BUFFER_BYTES)
     with open(os.devnull, "rb") as nothing:
         os.dup2(nothing.fileno(), 0)
     os.dup2(2, 1)

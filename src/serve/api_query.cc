@@ -96,8 +96,8 @@ Status answer_api_query(const pgwire::BackendStart& start, std::string_view text
                : database->compute(kMaxStatementNs, [&, &plan = plan] { return plan->run(database, settings); });
   if (is_stale_plan(rows.status())) return answer_api_query(start, text, database, client);
   RS_RETURN_IF_ERROR(rows.status());
-  const std::vector<DataType> columns =
-      explains ? std::vector<DataType>{{DataType::Kind::kText, "plan"}} : plan->query().columns;
+  std::vector<DataType> columns = {{DataType::Kind::kText, "plan"}};
+  if (!explains) columns = plan->query().columns;
   return send_result(start, columns, rows->get(), client);
 }
 

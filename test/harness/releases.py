@@ -15,7 +15,8 @@ def release_binary(folder: Path, commit: str, is_optimized: bool = False) -> str
         with tempfile.TemporaryDirectory(dir=folder) as tree:
             sources = subprocess.check_output(["git", "-C", ROOT, "archive", commit])
             subprocess.run(["tar", "-x", "-C", tree], input=sources, check=True)
-            subprocess.run(["cmake", "--preset", preset, "-DCMAKE_CXX_FLAGS_DEBUG=-w", "-DRS_CONNECTORS=OFF"],
+            subprocess.run(["cmake", "--preset", preset, "-DCMAKE_CXX_FLAGS_DEBUG=-w", "-DRS_CONNECTORS=OFF",
+                            "-DCMAKE_CXX_COMPILER=/usr/bin/g++"],  # They were written for Debian's compiler.
                            cwd=tree, check=True)
             subprocess.run(["cmake", "--build", f"build/{preset}", "--target", "rainstorm"], cwd=tree, check=True)
             shutil.move(Path(tree, "build", preset, "rainstorm"), binary)

@@ -11,6 +11,8 @@ from pathlib import Path
 from harness.paths import ROOT
 
 NOBODY = 65534
+BASIC_TOOLS = "bash sh env dirname basename cat chmod cksum cmp cp id install ln mkdir nproc realpath rm tail timeout true"
+VERSIONS = {"g++": "16", "cmake": "cmake version 4.4.4", "python3": "Python 3.15.1", "node": "v26.1.0", "javac": "javac 25.0.3"}
 DPKG = """#!/bin/sh
 for package; do :; done
 case " $ABSENT " in *" $package "*) exit 1 ;; *) printf installed ;; esac
@@ -48,12 +50,18 @@ class Machine(unittest.TestCase):
         shutil.copy(os.path.join(ROOT, "dev"), self.folder)
         for directory in ("packaging", "tools"):
             os.mkdir(os.path.join(self.folder, directory))
-        shutil.copy(os.path.join(ROOT, "packaging/debian12"), os.path.join(self.folder, "packaging"))
+        for script in ("debian12", "toolchain"):
+            shutil.copy(os.path.join(ROOT, "packaging", script), os.path.join(self.folder, "packaging"))
         Path(self.folder, "os-release").write_text('ID={}\nVERSION_ID="{}"\n'.format(*self.system))
-        for tool in "bash sh env dirname basename cat cksum cmp cp id install mkdir nproc realpath rm tail timeout true".split():
+        for tool in BASIC_TOOLS.split():
             os.symlink(shutil.which(tool), os.path.join(self.bin, tool))
         self.install("dpkg-query", DPKG)
         self.install("apt-get", NOTE)
+        for tool, version in VERSIONS.items():
+            self.install_version(tool, version)
+
+    def install_version(self, tool, version):
+        self.install(tool, NOTE.replace("\n", f'\ncase $1 in -dumpversion | --version) echo {version}; exit ;; esac\n', 1))
 
     def install(self, name, script):
         path = os.path.join(self.bin, name)
@@ -81,7 +89,6 @@ class Machine(unittest.TestCase):
         return NOBODY if os.geteuid() == 0 else None
 
     def warnings_option(self, **variables):
-        self.install("cmake", NOTE)
         configure, _build = self.dev("build", **variables)[2]
         return [word for word in configure.split() if "RS_WERROR" in word]
 
@@ -106,22 +113,34 @@ class Debian12(Machine):
 
     def test_without_root_and_sudo_it_says_what_to_run_and_stops(self):
         for command in ("setup", "build", "demo", "test"):
-            code, told, asked = self.dev(command, absent="ccache cmake", user=self.person)
+            code, told, asked = self.dev(command, absent="ccache ninja-build", user=self.person)
             self.assertEqual((code, asked), (1, []))
             self.assertEqual(told, "dev: needs root or sudo; as root: "
-                                   "apt-get install -y --no-install-recommends cmake ccache\n")
+                                   "apt-get install -y --no-install-recommends ninja-build ccache\n")
 
     def test_a_packager_that_fails_is_said(self):
         self.install("sudo", SUDO)
         self.install("apt-get", FAILING)
-        code, told, _ = self.dev("setup", absent="cmake", user=self.person)
+        code, told, _ = self.dev("setup", absent="ccache", user=self.person)
         self.assertEqual(code, 1)
         self.assertIn("could not install the packages; as root: apt-get install", told)
 
     def test_warnings_are_errors_only_with_the_compiler_of_ci(self):
         self.assertEqual(self.warnings_option(), ["-DRS_WERROR=ON"])
-        self.assertEqual(self.warnings_option(CXX="g++-15"), ["-DRS_WERROR=OFF"])
+        self.assertEqual(self.warnings_option(CXX="g++-17"), ["-DRS_WERROR=OFF"])
         self.assertEqual(self.warnings_option(RS_WERROR="OFF"), ["-DRS_WERROR=OFF"])
+
+    def test_older_tools_are_named_or_come_from_conda_forge(self):
+        for tool, version in (("g++", "12"), ("python3", "Python 3.9.18"), ("cmake", "cmake version 5.0.0")):
+            self.install_version(tool, version)
+        code, told, _ = self.dev("setup")
+        self.assertEqual(code, 1)
+        self.assertIn("needs GCC 16, Python 3.15. Install that, or put micromamba on PATH", told)
+        self.install("sed", "#!/bin/sh\n")
+        self.install("micromamba", NOTE)
+        code, _, asked = self.dev("setup")
+        self.assertEqual((code, [line.split()[-1] for line in asked]), (0, ["gxx_impl_linux-64=16", "python=3.15"]))
+        self.assertIn("--sysroot=/ ", Path(self.folder, "build/toolchain/bin/g++").read_text())
 
     def test_an_unknown_command_shows_the_help(self):
         code, told, _ = self.dev("instal")
@@ -135,7 +154,7 @@ class Debian13(Machine):
 
     def test_it_installs_the_packages_of_its_release(self):
         self.install("sudo", SUDO)
-        _, _, asked = self.dev("setup", absent="libboost1.81-dev libboost1.83-dev clang-16 mypy", user=self.person)
+        _, _, asked = self.dev("setup", absent="libboost1.81-dev libboost1.83-dev clang-22", user=self.person)
         self.assertEqual(asked[-1], "apt-get install -y --no-install-recommends libboost1.83-dev")
 
     def test_warnings_are_not_errors_unless_requested(self):
@@ -146,17 +165,18 @@ class Debian13(Machine):
         self.install("../tools/tidy", NOTE)
         self.install("../tools/lint", NOTE)
         code, told, asked = self.dev("tidy")
-        self.assertEqual((code, asked), (0, ["tidy ", "lint typescript"]))
-        self.assertIn("SKIPPED on Debian 13: clang-format, flake8 and mypy", told)
+        self.assertEqual((code, asked), (0, ["tidy ", "lint python", "lint typescript"]))
+        self.assertIn("SKIPPED on Debian 13: clang-format", told)
         self.install("../tools/tidy", FAILING)
         self.assertNotEqual(self.dev("tidy")[0], 0)
 
-    def test_commands_that_need_clang_16_point_to_the_environment(self):
+    def test_commands_that_need_clang_point_to_the_environment(self):
         for command in ("tidy --fix", "tidy --full", "test --ci", "test --all", "test --long", "build asan", "fuzz"):
             code, told, asked = self.dev(*command.split())
             self.assertEqual((code, asked), (1, []))
             self.assertIn("set RS_ENVIRONMENT=auto", told)
         self.install("uname", "#!/bin/sh\necho Linux x86_64\n")
+        self.install("micromamba", NOTE)
         self.install("podman", ENGINE)
         code, _, asked = self.dev("tidy", "--fix", RS_ENVIRONMENT="auto")
         self.assertEqual(code, 0)
@@ -170,6 +190,7 @@ class OtherSystem(Machine):
         super().setUp()
         self.install("uname", "#!/bin/sh\necho Linux x86_64\n")
         self.install("../packaging/debian-root", NOTE)
+        self.install("micromamba", NOTE)
         self.uid = self.person or os.geteuid()
 
     def read(self, name):
@@ -190,13 +211,13 @@ class OtherSystem(Machine):
         self.assertEqual(Path(self.folder, "build/release/rainstorm").stat().st_uid, self.uid)
 
     def test_the_image_has_the_packages_of_the_command_and_is_reused(self):
-        for tool, script in (("podman", ENGINE), ("npm", NOTE), ("mvn", NOTE)):
+        for tool, script in (("podman", ENGINE), ("mvn", NOTE)):
             self.install(tool, script)
 
         def builds_an_image(*command):
             return any(line.startswith("podman build") for line in self.dev(*command)[2])
         self.assertTrue(builds_an_image("build"))
-        self.assertRegex(self.read("build/debian12/image/Dockerfile"), r"^FROM debian:12\nRUN .* npm .* libboost1\.81-dev ")
+        self.assertRegex(self.read("build/debian12/image/Dockerfile"), r"^FROM debian:12\nRUN .* ninja-build .* libboost1\.81-dev ")
         self.assertFalse(builds_an_image("build"))
         self.assertTrue(builds_an_image("bench", "connectors"))
         self.assertIn(" maven ", self.read("build/debian12/image/Dockerfile"))
@@ -262,6 +283,10 @@ class OtherSystem(Machine):
         self.assert_refused("Ask for podman")
         self.install("sudo", FAILING)
         self.assert_refused("Ask for podman")
+
+    def test_the_environment_needs_micromamba(self):
+        os.remove(os.path.join(self.bin, "micromamba"))
+        self.assert_refused("needs micromamba on PATH")
 
     def test_another_architecture_is_refused(self):
         self.install("uname", "#!/bin/sh\necho Linux aarch64\n")

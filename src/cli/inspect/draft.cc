@@ -126,9 +126,11 @@ class Draft {
     Json inputs = Json::array();
     for (size_t input = 0; job_ && errors_.empty() && input < job_->inputs(); ++input) {
       const SourceSpec& source = job_->source_of(input);
-      StatusOr<InputSample> sample = input == 0 && order_.sample
-                                         ? InputSample{InputSample::Part::kOwn, {{.text = *order_.sample}}}
-                                         : sample_input(*job_, input, call_);
+      StatusOr<InputSample> sample;
+      if (input == 0 && order_.sample)
+        sample = InputSample{InputSample::Part::kOwn, {{.text = *order_.sample}}};
+      else
+        sample = sample_input(*job_, input, call_);
       add(sample.status(), first_name(source));
       if (!sample.ok()) break;
       // The compiler makes rows of constants from a range.

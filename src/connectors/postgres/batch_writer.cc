@@ -78,7 +78,7 @@ StatusOr<bool> BatchWriter::write_together() {
   if (has_null_keys) return false;
   RS_ASSIGN_OR_RETURN(written,
                       session_.query(update_then_insert_rows(mapping_, shape), parameters(rows, {&shape, 1}), 1));
-  return written == SqlRows{{absl::StrCat(rows.size())}};
+  return has_one_value(written, absl::StrCat(rows.size()));
 }
 
 // Writes some rows from *next_row on, and advances it.

@@ -34,7 +34,7 @@ Status explain(SqlSession* session, const std::string& statement, const std::vec
 
 Status check_may_create(SqlSession* session, const TableName& table) {
   RS_ASSIGN_OR_RETURN(rows, session->query("SELECT has_schema_privilege($1, 'CREATE')", {table.schema}, 1));
-  if (rows == SqlRows{{"t"}}) return Ok();
+  if (has_one_value(rows, "t")) return Ok();
   return unfit_table(
       table, "does not exist, and the user may not create it",
       absl::StrCat("GRANT CREATE ON SCHEMA ", quote_name(table.schema), " to the user, or create the table"));
@@ -93,7 +93,7 @@ Status prepare_progress_table(SqlSession* session, const std::string& schema, bo
 
 Status check_server(SqlSession* session, bool writes_in_order) {
   RS_ASSIGN_OR_RETURN(read_only, session->query("SHOW transaction_read_only", {}, 1));
-  if (read_only != SqlRows{{"off"}})
+  if (!has_one_value(read_only, "off"))
     return make_error(ErrorId::kServerUnfit, "the database is read-only", {{"next", "connect to the primary server"}});
   RS_RETURN_IF_ERROR(explain(session, end_older_transactions(), {"rainstorm"},
                              "let the user read pg_stat_activity and call pg_terminate_backend()"));

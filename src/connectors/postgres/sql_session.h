@@ -11,6 +11,9 @@
 
 namespace rs::postgres {
 using SqlRows = std::vector<std::vector<std::string>>;
+inline bool has_one_value(const SqlRows& rows, std::string_view value) {
+  return rows.size() == 1 && rows[0].size() == 1 && rows[0][0] == value;
+}
 
 // Unless the connection says otherwise, a server on another machine must present a certificate for its name.
 Keywords session_keywords(const Connection& connection, const std::string& database);

@@ -150,7 +150,7 @@ Status TableWriter::add_described_columns(Table* table) {
   RS_ASSIGN_OR_RETURN(is_owner,
                       session_.query("SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = to_regclass($1)",
                                      {quote_table(table->name)}, 1));
-  if (is_owner == SqlRows{{"t"}}) {
+  if (has_one_value(is_owner, "t")) {
     RS_RETURN_IF_ERROR(session_.create(add_columns(table->name, missing)));
     RS_ASSIGN_OR_RETURN(extended, read_table(&session_, table->name, !target_.shape.key.empty()));
     if (!extended) return session_.unexpected_response();

@@ -95,17 +95,18 @@ void Stream::read() {
   reading_ = true;
   if (tls_) wire_in_.resize(buffer_.size());
   const std::span<char> room = tls_ ? std::span(wire_in_) : line_->session->room(buffer_);
-  socket_.async_read_some(asio::buffer(room), [self = shared_from_this(), room](const Error& error, size_t bytes) {
-    self->reading_ = false;
-    if (self->ended_) return;
-    if (error) return self->end(gone("read", error));
-    if (self->tls_) {
-      self->decrypt({room.data(), bytes});
-    } else {
-      self->heard({room.data(), bytes});
-    }
-    self->read();
-  });
+  socket_.async_read_some(asio::buffer(room.data(), room.size()),
+                          [self = shared_from_this(), room](const Error& error, size_t bytes) {
+                            self->reading_ = false;
+                            if (self->ended_) return;
+                            if (error) return self->end(gone("read", error));
+                            if (self->tls_) {
+                              self->decrypt({room.data(), bytes});
+                            } else {
+                              self->heard({room.data(), bytes});
+                            }
+                            self->read();
+                          });
 }
 
 void Stream::decrypt(std::string_view wire) {

@@ -49,7 +49,8 @@ class MessagePaths {
 
   MessagePaths(const MessageFormat& format, bool uses_times, const std::vector<std::string>& layout)
       : uses_times_(uses_times) {
-    const JsonPath root = format.has_envelope ? JsonPath{{"value"}} : JsonPath();
+    JsonPath root;
+    if (format.has_envelope) root.push_back({"value"});
     if (format.has_envelope) {
       key = add({}, "key");
       control = add({}, "control");

@@ -66,7 +66,7 @@ Status TableIndex::take(const rows::RowBatch& batch) {
     else if (!std::ranges::all_of(slots, put_value))
       continue;
     Computed& computed = computed_[batch_->number_of(batch.slots[rows::kLineSlot][row].data)];
-    (takes_bounds_ ? computed.place : computed.key) = {begin, computed_bytes_.size() - begin};
+    (takes_bounds_ ? computed.place : computed.key) = std::pair(begin, computed_bytes_.size() - begin);
   }
   return Ok();
 }

@@ -340,10 +340,11 @@ class RowBinder {
       return step(later, side, &(*flag |= has_aggregate));
     };
     if (own ? *own : plan_.on_any_path(node(), next)) return;
-    const rows::Slot line = builder().line();
-    flush(has_weights ? builder().write(rows::Write::Kind::kTyped,
-                                        std::vector<RowColumn>{{.slot = line}, {.slot = builder().weight().value()}})
-                      : line);
+    rows::Slot line = builder().line();
+    if (has_weights)
+      line = builder().write(rows::Write::Kind::kTyped,
+                             std::vector<RowColumn>{{.slot = line}, {.slot = builder().weight().value()}});
+    flush(line);
     read_plain_lines();
     if (!has_weights) return;
     builder().set_weight(rows::kLineSlot);

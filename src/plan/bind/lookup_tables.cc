@@ -439,7 +439,8 @@ StatusOr<LookupTable> read_lookup_table(const LookupWords& words, uint32_t revis
 
 StatusOr<LookupTable> read_database_table(const LookupWords& words, SourceSpec source, const TableServers& servers,
                                           uint32_t revision) {
-  const Rules& rules = rules_of({.number = revision});
+  const JobRevision job_revision{.number = revision};
+  const Rules& rules = rules_of(job_revision);
   if (words.reload_ns > 0)
     return make_error(ErrorId::kLookupTable, "reload= follows only files",
                       {{"next", "to follow the table, use: join left " + words.source[0] + " changes=on on KEY"}});

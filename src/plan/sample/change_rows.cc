@@ -10,7 +10,8 @@
 namespace rs {
 TableSample with_rows_of_changes(const SourceSpec& source, TableSample sample) {
   const bool is_debezium = change_format_of(source.settings) == ChangeFormat::kDebezium;
-  const JsonPath value = has_change_messages(source) ? JsonPath{{"value"}} : JsonPath();
+  JsonPath value;
+  if (has_change_messages(source)) value.push_back({"value"});
   if (value.empty() && !is_debezium) return sample;
   std::vector<JsonPath> paths = {value, value};
   if (is_debezium) {

@@ -333,7 +333,8 @@ std::optional<JsonPath> member_path(std::string_view text) {
     return parse_json_path("." + std::string(text.substr(text[1] == '.' ? 2 : 1)));
   if (text.starts_with('.')) return parse_json_path(text);
   const bool is_index = !text.empty() && text.size() < 10 && text.find_first_not_of("0123456789") == text.npos;
-  return is_index ? parse_json_path(".[" + std::string(text) + "]") : JsonPath{{std::string(text)}};
+  if (is_index) return parse_json_path(".[" + std::string(text) + "]");
+  return JsonPath{{std::string(text)}};
 }
 
 std::span<const Function> json_functions() { return kJsonFunctions; }

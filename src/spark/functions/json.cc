@@ -93,8 +93,8 @@ StatusOr<Value> translate_list_extract(Operands in) {
     return call(Type::kJson, "json_element", {as_document(in[0]), number});
   }
   const std::optional<std::string> key = constant_text(in[1]);
-  const std::optional<std::string> path =
-      key && !rows::as_number(rows::Value::of_text(*key)) ? variant_path_of({{*key}}) : std::nullopt;
+  std::optional<std::string> path;
+  if (key && !rows::as_number(rows::Value::of_text(*key))) path = variant_path_of({{*key}});
   if (path) return call(Type::kJson, "json_at", {as_document(in[0]), *path});
   return call(Type::kJson, "json_child", {as_document(in[0]), as_text(in[1]).code});
 }

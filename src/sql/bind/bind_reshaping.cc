@@ -124,8 +124,8 @@ Table Binder::pivot(const TableReference& reference, Block* outer) {
         cells.push_back(
             {both_conditions(cell.value, values[k].value), {cell.alias.text + "_" + values[k].alias.text, at}});
   }
-  const std::vector<SelectItem> aggregates =
-      pivot.items.empty() ? std::vector<SelectItem>{{syntax_at(at, kCall, "count")}} : pivot.items;
+  std::vector<SelectItem> aggregates = pivot.items;
+  if (aggregates.empty()) aggregates.push_back({syntax_at(at, kCall, "count")});
   if (cells.size() * aggregates.size() > kMostPivotColumns)
     builder_.fail(at, absl::StrCat("PIVOT would make more than ", kMostPivotColumns, " columns"),
                   "list the values: ON a IN ('x', 'y'), or use GROUP BY");

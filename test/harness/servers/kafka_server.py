@@ -27,7 +27,7 @@ def classpath():
     """Installs the jars of the broker and of its tools if necessary, and returns their class path."""
     folder = INSTALLED / f"kafka-{VERSION}"
     if not shutil.which("java"):
-        raise Unavailable("Kafka needs Java 17: apt-get install default-jre-headless")
+        raise Unavailable("Kafka needs Java, which ./dev connectors installs")
     with installing("kafka"):
         if not (folder / "installed").exists():
             if not shutil.which("mvn"):

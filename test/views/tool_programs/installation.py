@@ -31,11 +31,11 @@ def install(directory: Path, pins: list[str], *commands: list[str]) -> None:
 
 
 @functools.cache
-def python_programs(pins: str = "requirements.txt") -> Path:
+def python_programs(pins: str = "requirements.txt", python: str = sys.executable) -> Path:
     """Returns the directory of the programs of a virtual environment with the packages of this file."""
     venv = TOOLS / "{}python{}.{}".format(pins.removesuffix("requirements.txt"), *sys.version_info)
     pip = [str(venv / "bin/python"), "-m", "pip", "install", "-q", "--disable-pip-version-check", "--no-compile"]
-    install(venv, [pins], [sys.executable, "-m", "venv", "."], [*pip, "-r", pins])
+    install(venv, [pins], [python, "-m", "venv", "."], [*pip, "-r", pins])
     return venv / "bin"
 
 

@@ -128,7 +128,7 @@ const plotData = ({ time, series }: PlotProps): uPlot.AlignedData => [time, ...s
 
 function Plot(props: PlotProps & { onCursor: (index?: number) => void }) {
   const element = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot | undefined>(undefined);
   const latest = useRef(props);
   latest.current = props;
   const theme = useTheme();
@@ -149,7 +149,7 @@ function Plot(props: PlotProps & { onCursor: (index?: number) => void }) {
 
   useEffect(() => plot.current?.setData(plotData(latest.current)), [props.time]);
 
-  return <div class="plot" ref={element} style={{ height: props.height ?? 116 }} />;
+  return <div class="plot" ref={element} style={{ height: `${props.height ?? 116}px` }} />;
 }
 
 interface ChartProps extends PlotProps {

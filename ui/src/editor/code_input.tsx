@@ -13,7 +13,7 @@ interface CodeInputProps {
   describedBy: string;
   /** Their columns are completed. */
   sources: DraftSource[];
-  inputRef: RefObject<HTMLTextAreaElement>;
+  inputRef: RefObject<HTMLTextAreaElement | null>;
   onChange: (text: string) => void;
 }
 

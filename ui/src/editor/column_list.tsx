@@ -32,7 +32,7 @@ function shownCompletion({ text, caret, isRequested }: Opening, sources: DraftSo
   return isRequested || (completion.isBegun && !isComplete) ? completion : undefined;
 }
 
-export function useCompletion(input: RefObject<HTMLTextAreaElement>, text: string, sources: DraftSource[]) {
+export function useCompletion(input: RefObject<HTMLTextAreaElement | null>, text: string, sources: DraftSource[]) {
   const [opening, setOpening] = useState<Opening>();
   const completion = opening?.text === text ? shownCompletion(opening, sources) : undefined;
   const choices = completion?.choices ?? [];

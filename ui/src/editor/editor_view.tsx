@@ -55,7 +55,7 @@ function useCheck(text: string): Answer<DraftCheck> | undefined {
 
 function usePreview(): [Answer<DraftPreview> | undefined, (text: string, sample: string) => void] {
   const [answer, setAnswer] = useState<Answer<DraftPreview>>();
-  const pending = useRef<AbortController>();
+  const pending = useRef<AbortController | undefined>(undefined);
   const start = (text: string, sample: string) => {
     pending.current?.abort();
     const controller = new AbortController();

@@ -116,7 +116,8 @@ StatusOr<bool> publish(SqlConnection* wire, SqlSession* sql, const Subscription&
     }
     statements.push_back(alter + " ADD TABLE " + table_list({&table, 1}));
     // Earlier releases set this option only if they needed it.
-    if (existing[0][0] == "false" && kind == SqlRows{{"p"}}) statements.push_back(alter + " SET (" + kWithRoots + ")");
+    if (existing[0][0] == "false" && has_one_value(kind, "p"))
+      statements.push_back(alter + " SET (" + kWithRoots + ")");
     RS_RETURN_IF_ERROR(try_transaction(wire, sql, statements).status());
   }
   return true;

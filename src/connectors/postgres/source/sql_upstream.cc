@@ -155,7 +155,7 @@ class SqlUpstream final : public Upstream {
     for (TableState::File& file : state->files) {
       if (file.link == 0 || knows(*state, file.oid)) continue;
       RS_ASSIGN_OR_RETURN(size, plain_.sql.query("SELECT pg_relation_size($1::oid)", {absl::StrCat(file.oid)}, 1));
-      file.is_empty = size == SqlRows{{"0"}};
+      file.is_empty = has_one_value(size, "0");
     }
     return Ok();
   }

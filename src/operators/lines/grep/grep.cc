@@ -99,8 +99,11 @@ std::vector<LineFinder> finders_of(const Grep& grep) {
   for (const std::vector<Pattern>& patterns : by_encoding) {
     const bool one_by_one = patterns.size() == 1 || (patterns.size() <= kMaxScans &&
                                                      std::all_of(patterns.begin(), patterns.end(), has_literal));
-    for (const Pattern& pattern : one_by_one ? patterns : std::vector<Pattern>{united(patterns)})
-      finders.emplace_back(pattern, grep);
+    if (!one_by_one) {
+      finders.emplace_back(united(patterns), grep);
+      continue;
+    }
+    for (const Pattern& pattern : patterns) finders.emplace_back(pattern, grep);
   }
   return finders;
 }

@@ -18,6 +18,11 @@ rows::Slot typed_line(std::vector<RowColumn> values, RowBuilder* rows) {
   return rows->write(packs ? rows::Write::Kind::kPacked : rows::Write::Kind::kTyped, values);
 }
 
+rows::Slot line_of_side(rows::Slot line, bool has_weights, RowBuilder* rows) {
+  if (!has_weights) return line;
+  return typed_line({{.slot = line}}, rows);
+}
+
 // From now on, each line is a typed line of the record that the builder describes and its weight.
 void read_weighted_record(RowBuilder* rows) {
   rows->set_weight(rows::kLineSlot);
@@ -50,7 +55,7 @@ void unite_records(UnionInputs inputs, const EndProgram& end_program) {
     RowBuilder& rows = *inputs[side];
     const bool has_types = names.types != nullptr;
     const rows::Slot record = rows.is_json() && (rows.is_input() || !has_types) ? rows.line() : rows.json(has_types);
-    end_program(side, has_weights ? typed_line({{.slot = record}}, &rows) : record);
+    end_program(side, line_of_side(record, has_weights, &rows));
   }
   inputs[0]->read_source({}, {}, std::move(names));
   if (has_weights) read_weighted_record(inputs[0]);
@@ -128,9 +133,7 @@ Status plan_union(UnionInputs inputs, const EndProgram& end_program) {
                       {{"next", "read that input with csv: or json:, or name its columns with `parse`"}});
   if (inputs[0]->is_plain()) {
     const bool has_weights = inputs[0]->weight().has_value();
-    for (const size_t side : {0, 1})
-      end_program(side,
-                  has_weights ? typed_line({{.slot = inputs[side]->line()}}, inputs[side]) : inputs[side]->line());
+    for (const size_t side : {0, 1}) end_program(side, line_of_side(inputs[side]->line(), has_weights, inputs[side]));
     inputs[0]->read_line_form();
     if (has_weights) read_weighted_record(inputs[0]);
   } else if (std::ranges::any_of(inputs, &RowBuilder::is_open)) {
