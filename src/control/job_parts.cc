@@ -5,8 +5,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/backlogs.h"
 #include "control/submitted_job.h"
+#include "lifecycle/backlogs.h"
 #include "plan/group_graph.h"
 #include "views/definition.h"
 

@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "connectors/table_shape.h"
 #include "lifecycle/sink_change.h"
 #include "plan/lowering/isolation.h"
-#include "connectors/table_shape.h"
 
 namespace rs {
 std::vector<uint32_t> sinks_of_transaction(const GroupGraph& graph, uint32_t sink) {
@@ -22,12 +22,16 @@ std::vector<uint32_t> sinks_of_transaction(const GroupGraph& graph, uint32_t sin
   return sinks;
 }
 
-std::vector<EndingBacklog> ending_backlogs(const Graph& before, const Graph& after, const std::vector<std::optional<uint32_t>>& origins) {
+std::vector<EndingBacklog> ending_backlogs(const Graph& before, const Graph& after,
+                                           const std::vector<std::optional<uint32_t>>& origins) {
   const GroupGraph old(before), next(after);
   const auto continues = [&](uint32_t former, uint32_t group) {
-    return origins[group] == former && encode_table_shape(old.shape_of(former)) == encode_table_shape(next.shape_of(group));
+    return origins[group] == former &&
+           encode_table_shape(old.shape_of(former)) == encode_table_shape(next.shape_of(group));
   };
-  const auto is_removed = [&origins](uint32_t former) { return std::ranges::count(origins, std::optional(former)) == 0; };
+  const auto is_removed = [&origins](uint32_t former) {
+    return std::ranges::count(origins, std::optional(former)) == 0;
+  };
   std::vector<EndingBacklog> ending;
   for (uint32_t group = 1; group < old.size(); ++group) {
     if (!keeps_backlog(old.task(group))) continue;
@@ -62,8 +66,12 @@ std::string unreceived_rows_text(const TaskSpec& sink, const std::string& rows) 
 
 Status unreceived_rows_error(const TaskSpec& sink, uint64_t rows, bool is_removed) {
   if (!is_removed)
-    return make_error(ErrorId::kUpdateRefused, unreceived_rows_text(sink, std::to_string(rows)) + ", so neither its columns nor the tables of its transaction can change",
-                      {{"next", "repeat the update when the sink has caught up; or remove it, together with those tables, with --accept-loss"}});
+    return make_error(ErrorId::kUpdateRefused,
+                      unreceived_rows_text(sink, std::to_string(rows)) +
+                          ", so neither its columns nor the tables of its transaction can change",
+                      {{"next",
+                        "repeat the update when the sink has caught up; or remove it, together with those tables, with "
+                        "--accept-loss"}});
   return make_error(
       ErrorId::kUpdateRefused, unreceived_rows_text(sink, std::to_string(rows)) + ", so it is not removed",
       {{"next",

@@ -16,10 +16,11 @@ struct EndingBacklog {
   bool is_removed = false;  // The update removes all its tables.
 };
 // `origins` is JobChange::groups.
-std::vector<EndingBacklog> ending_backlogs(const Graph& before, const Graph& after, const std::vector<std::optional<uint32_t>>& origins);
+std::vector<EndingBacklog> ending_backlogs(const Graph& before, const Graph& after,
+                                           const std::vector<std::optional<uint32_t>>& origins);
 
-// A sink that has a backlog keeps it, even if the job loses its last view. Only a fill can tell whether an ending backlog
-// is empty, so the change gets one. Errors: kUpdateRefused.
+// A sink that has a backlog keeps it, even if the job loses its last view. Only a fill can tell whether an ending
+// backlog is empty, so the change gets one. Errors: kUpdateRefused.
 Status continue_backlogs(const Graph& before, bool accepts_loss, JobChange* change, Graph* after);
 
 std::string unreceived_rows_text(const TaskSpec& sink, const std::string& rows);

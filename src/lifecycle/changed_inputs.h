@@ -13,9 +13,11 @@ bool has_finite_input(const Graph& graph, const std::set<uint32_t>& slots);
 
 // Errors of both: kUpdateRefused.
 Status check_slots(const ComparedJob& before, const Graph& after);
-Status check_reading(const ComparedJob& before, const InputOrigins& inputs, const InputChanges& changes, const Graph& after);
+Status check_reading(const ComparedJob& before, const InputOrigins& inputs, const InputChanges& changes,
+                     const Graph& after);
 
 // Also notes the replayed inputs in *change, and warns of the rows that they have lost.
-StatusOr<InputChanges> examine_inputs(const ComparedJob& before, const ChangeOptions& options, const Graph& after, JobChange* change);
+StatusOr<InputChanges> examine_inputs(const ComparedJob& before, const ChangeOptions& options, const Graph& after,
+                                      JobChange* change);
 void list_inputs(const ComparedJob& before, const JobIdentity& identity, const Graph& after, JobChange* change);
 }  // namespace rs

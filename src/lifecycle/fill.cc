@@ -175,9 +175,11 @@ class Fill::Steps {
   void add_backlog_checks() {
     for (const EndingBacklog& ending : ending_backlogs(setup_.before, setup_.after, setup_.origins)) {
       const auto backlog = std::make_shared<Backlog>(&spool_);
-      add_loading_step(ending.group, backlog.get()); steps_.emplace_back([this, backlog, ending, &sink = old_.graph.task(ending.group)]() -> StatusOr<bool> {
+      add_loading_step(ending.group, backlog.get());
+      steps_.emplace_back([this, backlog, ending, &sink = old_.graph.task(ending.group)]() -> StatusOr<bool> {
         if (backlog->keys() == 0) return true;
-        if (!ending.is_removed || !setup_.after.discards_backlogs) return unreceived_rows_error(sink, backlog->keys(), ending.is_removed);
+        if (!ending.is_removed || !setup_.after.discards_backlogs)
+          return unreceived_rows_error(sink, backlog->keys(), ending.is_removed);
         setup_.warn(unreceived_rows_text(sink, std::to_string(backlog->keys())) + ", which are discarded");
         return true;
       });

@@ -151,16 +151,20 @@ class NewViews {
     if (waited.ok()) waited = await_fill();
     if (!report_.reads_history || (!waited.ok() && !is_interrupted(waited)))
       return is_interrupted(waited) ? still_filling() : waited;
-    const auto failed = std::ranges::find_if(views_, [](const View& view) { return view.is_created && !view.error.empty(); });
+    const auto failed =
+        std::ranges::find_if(views_, [](const View& view) { return view.is_created && !view.error.empty(); });
     if (waited.ok() && failed == views_.end()) return warn_of_errors();
     const bool is_dropped = drop_created().ok();
     const char* const rest = has_other_statements ? "; the other changes of its transaction have taken effect" : "";
     if (!waited.ok() && !is_dropped) return still_filling();
     if (!waited.ok())
-      return pgwire::sql_error(ErrorId::kQueryLimit, "57014", absl::StrCat("the statement has been interrupted, and its views were not created", rest));
+      return pgwire::sql_error(
+          ErrorId::kQueryLimit, "57014",
+          absl::StrCat("the statement has been interrupted, and its views were not created", rest));
     return make_error(ErrorId::kViewError,
-        absl::StrCat("the view ", failed->name, is_dropped ? " was not created: " : " has no result: ", failed->error, rest),
-        {{"next", "write a query that accepts that row, as try_cast and nullif(divisor, 0) do"}});
+                      absl::StrCat("the view ", failed->name,
+                                   is_dropped ? " was not created: " : " has no result: ", failed->error, rest),
+                      {{"next", "write a query that accepts that row, as try_cast and nullif(divisor, 0) do"}});
   }
 
  private:
@@ -174,7 +178,8 @@ class NewViews {
 
   static bool is_interrupted(const Status& status) { return error_id(status) == ErrorId::kQueryLimit; }
   static Status still_filling() {
-    return pgwire::sql_error(ErrorId::kQueryLimit, "57014", "the change has been made, but its views are still being filled");
+    return pgwire::sql_error(ErrorId::kQueryLimit, "57014",
+                             "the change has been made, but its views are still being filled");
   }
 
   Status find() {
@@ -184,7 +189,9 @@ class NewViews {
     const std::vector<views::Definition>& former = database_.catalog().views;
     for (const views::Definition& view : definitions) {
       if (view.name == views::kIdleView || std::ranges::count(former, view.id, &views::Definition::id) > 0) continue;
-      const auto is_replaced = [&view](const views::Definition& old) { return old.name == view.name || old.id == view.replaces; };
+      const auto is_replaced = [&view](const views::Definition& old) {
+        return old.name == view.name || old.id == view.replaces;
+      };
       views_.push_back({view.id, view.name, std::ranges::none_of(former, is_replaced)});
     }
     return Ok();
@@ -232,7 +239,8 @@ class NewViews {
     std::string drops;
     for (const View& view : views_)
       if (view.is_created)
-        drops.insert(0, "DROP MATERIALIZED VIEW IF EXISTS \"" + absl::StrReplaceAll(view.name, {{"\"", "\"\""}}) + ending);
+        drops.insert(0,
+                     "DROP MATERIALIZED VIEW IF EXISTS \"" + absl::StrReplaceAll(view.name, {{"\"", "\"\""}}) + ending);
     if (drops.empty()) return still_filling();
     database_.begin_statement(kNever);
     const StatusOr<std::unique_ptr<io::File>> turn = wait_for_turn(database_);
@@ -248,7 +256,9 @@ class NewViews {
 };
 
 bool has_several_statements(std::string_view text) {
-  const auto has_words = [](std::string_view part) { return part.find_first_not_of("; \t\r\n") != std::string_view::npos; };
+  const auto has_words = [](std::string_view part) {
+    return part.find_first_not_of("; \t\r\n") != std::string_view::npos;
+  };
   return std::ranges::count_if(sql::split_statements(text), has_words) > 1;
 }
 }  // namespace

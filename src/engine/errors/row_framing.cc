@@ -18,7 +18,9 @@ void fields_of(RowFraming& framing, Fields& f) {
 
 Status with_framing(Status why, RowFraming framing) {
   RS_CHECK(!why.ok(), "a row has been rejected");
-  why.SetPayload(kFramingPayload, absl::Cord(write_fields(std::move(framing))));
+  // Clang spells the name of the constructor that moves a string otherwise than Debian's Abseil does.
+  const std::string bytes = write_fields(std::move(framing));
+  why.SetPayload(kFramingPayload, absl::Cord(bytes));
   return why;
 }
 

@@ -228,12 +228,12 @@ Status SourcePipeline::trace(const Batch& batch, const Status& untraced,
 
 Status SourcePipeline::refuse(std::string_view line, const Status& why, uint32_t fork) {
   if (has_refused_before(fork)) return Ok();
-const bool unchanged = lies_in(line, text_);
+  const bool unchanged = lies_in(line, text_);
   if (!router().keeps(why)) {
     if (unchanged) fault_ = offset_of(line);
     return why;
   }
-  
+
   if (unchanged == traced_.has_value()) {  // a changed one is told by trace(), another one was before it
     refused_changed_ |= !unchanged;
     return Ok();

@@ -34,7 +34,7 @@ class BacklogSink final : public StatefulOperator {
   bool is_full() const;  // The task must close no further epoch. A drain lifts the limit, so that it can end.
   bool is_empty() const { return backlog_.pieces().empty(); }
   bool has_delivered_all() const { return is_empty() && is_open_; }  // The output exists even if it has no row.
-  bool has_rejected_rows() const { return !rejected_.empty(); }  // Only an epoch can pass them on.
+  bool has_rejected_rows() const { return !rejected_.empty(); }      // Only an epoch can pass them on.
   // A drain brings no further epoch, so a snapshot must record that the last rows have been delivered.
   bool wants_snapshot() const { return is_draining_ && is_empty() && has_unlogged_delivery_; }
   void note_snapshot() { has_unlogged_delivery_ = false; }
