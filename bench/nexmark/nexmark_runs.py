@@ -17,6 +17,7 @@ from bench.nexmark.nexmark_queries import COLUMNS, QUERIES, Query
 from harness.checks import check
 from harness.faults.job_faults import read_if_there
 from harness.paths import ROOT
+from harness.pidfd import pidfd_open
 from harness.real_cluster import Cluster
 from harness.real_files import rows
 
@@ -118,7 +119,7 @@ def run_on_cluster(cluster: Cluster, query: Query, answers: Answers, directory: 
     start = time.monotonic()
     with subprocess.Popen([*TIMEOUT, cluster.binary, "submit", "-q", "--name", query.name, *options, *flags, job],
                           cwd=answers.events, env=cluster.environment, stdin=subprocess.DEVNULL) as submit:
-        ended = os.pidfd_open(submit.pid)
+        ended = pidfd_open(submit.pid)
         while not select.select([ended], [], [], SAMPLE_S)[0]:
             megabytes = max(megabytes, sum(map(resident_megabytes, nodes)))
         os.close(ended)

@@ -115,7 +115,7 @@ def visible_latencies(place, per_second, seconds):
     open(place.path(source), "wb").close()
     engine = Engine(place, "-q", "--state", f"./{state}", job=f"tail:{source} | grep x > file:{target}")
     arguments = (place.path(source), per_second, seconds)
-    writer = multiprocessing.Process(target=append_lines, args=arguments, daemon=True)
+    writer = multiprocessing.get_context("fork").Process(target=append_lines, args=arguments, daemon=True)
     writer.start()
     latencies = read_latencies(engine, place.path(target), per_second * seconds)
     writer.join()

@@ -30,6 +30,7 @@ from types import SimpleNamespace
 from typing import Any, Callable, Iterator
 
 from harness.paths import PYTHON
+from harness.pidfd import pidfd_open
 from harness.servers.spark_installation import install_pyspark
 
 CLIENT = """#!{python} -IS
@@ -152,7 +153,7 @@ def serve_client(client: socket.socket, address: str) -> None:
         gateway = spark.api.python.Py4JServer(context.getConf())
         gateway.start()
         os.write(pipe_in, f"{gateway.getListeningPort()} {gateway.secret()}".encode())
-        select.select([client, os.pidfd_open(pid)], [], [])
+        select.select([client, pidfd_open(pid)], [], [])
     finally:
         with suppress(ProcessLookupError):
             os.killpg(pid, signal.SIGKILL)

@@ -13,6 +13,7 @@ from typing import Any
 
 from harness.checks import check, eventually
 from harness.node_client import ask, holder
+from harness.pidfd import pidfd_open, pidfd_send_signal
 from harness.real_cluster import Cluster
 
 Json = dict[str, Any]
@@ -49,13 +50,13 @@ def pause(pids: Iterable[int]) -> Heal:
     handles = []
     for pid in pids:
         with contextlib.suppress(ProcessLookupError):
-            handles.append(os.pidfd_open(pid))
-            signal.pidfd_send_signal(handles[-1], signal.SIGSTOP)
+            handles.append(pidfd_open(pid))
+            pidfd_send_signal(handles[-1], signal.SIGSTOP)
 
     def resume() -> None:
         for handle in handles:
             with contextlib.suppress(ProcessLookupError):
-                signal.pidfd_send_signal(handle, signal.SIGCONT)
+                pidfd_send_signal(handle, signal.SIGCONT)
             os.close(handle)
     return resume
 

@@ -1,4 +1,5 @@
 """A real schema registry: Apicurio, built from its jars in Maven, in memory and on loopback."""
+import os
 import shutil
 import subprocess
 import urllib.request
@@ -9,6 +10,8 @@ from harness.servers.kafka_server import QUICK_JVM
 from harness.servers.servers import INSTALLED, Server, Unavailable, free_ports
 
 VERSION, QUARKUS = "2.3.1.Final", "2.7.6.Final"
+# This version of Quarkus works with neither Maven 3.10 nor Java 25, so Debian's are used.
+MAVEN, JAVA_HOME = "/usr/bin/mvn", "/usr/lib/jvm/default-java"
 # Maven Central has the application's classes but no runnable jar, and lacks the two dependencies that are excluded here.
 POM = f"""<project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
@@ -52,7 +55,8 @@ quarkus.index-dependency.application.artifact-id=apicurio-registry-app
 
 
 def maven(folder, *words):
-    done = subprocess.run(["mvn", "-q", "-B", *words], cwd=folder, capture_output=True, text=True)
+    done = subprocess.run([MAVEN, "-q", "-B", *words], cwd=folder, capture_output=True, text=True,
+                          env={**os.environ, "JAVA_HOME": JAVA_HOME})
     if done.returncode != 0:
         raise Unavailable(f"Maven could not build Apicurio {VERSION}: {done.stdout[-2000:]}")
 
@@ -62,7 +66,7 @@ def runnable_jar():
     folder = INSTALLED / f"apicurio-{VERSION}"
     with installing("apicurio"):
         if not (folder / "installed").exists():
-            if not shutil.which("mvn") or not shutil.which("javac"):
+            if not shutil.which(MAVEN) or not shutil.which(f"{JAVA_HOME}/bin/javac"):
                 raise Unavailable("Apicurio is built by Maven: apt-get install maven default-jdk-headless")
             for part in ("java", "resources"):
                 (folder / "src/main" / part).mkdir(parents=True, exist_ok=True)
@@ -87,8 +91,8 @@ class ApicurioServer(Server):
         self.url = f"http://127.0.0.1:{self.port}/apis/ccompat/v6"
 
     def command(self):
-        return ["java", *QUICK_JVM, "-Xmx384m", "-Dquarkus.http.host=127.0.0.1", f"-Dquarkus.http.port={self.port}",
-                "-jar", runnable_jar()]
+        return [f"{JAVA_HOME}/bin/java", *QUICK_JVM, "-Xmx384m", "-Dquarkus.http.host=127.0.0.1",
+                f"-Dquarkus.http.port={self.port}", "-jar", runnable_jar()]
 
     def is_ready(self):
         try:

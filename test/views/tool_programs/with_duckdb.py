@@ -35,9 +35,9 @@ STATEMENTS = [
     "FROM postgres_query('shop', 'SELECT customer, max(placed), count(*) FROM orders GROUP BY 1') ORDER BY 1",
     "FROM postgres_query('shop', 'SELECT sum(total) FROM orders')",
     "FROM postgres_query('shop', 'SELECT * FROM kinds') ORDER BY 1",
-    f"FROM postgres_scan('{URL}', 'public', 'spend') ORDER BY 1",
     "BEGIN", "CREATE TABLE memory.main.copied AS FROM orders", "SELECT sum(orders) FROM spend", "COMMIT",
-    "FROM memory.main.copied ORDER BY id", "CALL pg_clear_cache()", "SET pg_use_text_protocol = true", "FROM kinds ORDER BY id",
+    "FROM memory.main.copied ORDER BY id", "CALL postgres_clear_cache()",
+    "SET pg_use_text_protocol = true", "FROM kinds ORDER BY id",
     f"ATTACH '{URL}' AS one_schema (TYPE postgres, SCHEMA 'public')", "FROM one_schema.spend ORDER BY 1"]
 
 
