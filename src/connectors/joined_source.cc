@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "base/fields.h"
 #include "base/rules.h"
 #include "base/time.h"
 #include "connectors/backfill_source.h"
@@ -14,21 +13,12 @@
 #include "connectors/reading_order.h"
 #include "connectors/sampled_output.h"
 #include "connectors/stream/stream_source.h"
+#include "engine/source/input_slots.h"
+#include "engine/source/joined_position.h"
 #include "format/text/scan.h"
 
 namespace rs {
 namespace {
-constexpr std::string_view kJoinedMark = "JIP1";  // Names the format. Complete or not is the byte after it.
-
-struct JoinedPosition {
-  bool complete = false;
-  std::vector<std::string> inputs = {};
-};
-template <class Fields>
-void fields_of(JoinedPosition& position, Fields& f) {
-  f(position.complete, position.inputs);
-}
-
 Graph graph_of_input(const Graph& job, size_t input) {
   Graph graph = job;
   graph.source = job.source_of(input);
@@ -76,11 +66,9 @@ bool pays_to_sample(const Graph& graph, const std::vector<uint64_t>& sizes) {
 uint64_t joined_id(size_t input, uint64_t id) { return id == kUnlistedPartitions ? id : id ^ file_of_input(input, 0); }
 }  // namespace
 
-std::string position_of_input(const std::string& position, size_t input) {
-  if (!position.starts_with(kJoinedMark)) return input == 0 ? live_position(position) : "";
-  JoinedPosition joined;
-  const bool is_read = read_fields(std::string_view(position).substr(kJoinedMark.size()), &joined);
-  return is_read && input < joined.inputs.size() ? live_position(joined.inputs[input]) : "";
+std::string position_of_input(const std::string& position, const Graph& graph, size_t slot) {
+  const JoinedPosition joined = decode_joined_position(position).value_or(JoinedPosition());
+  return slot < joined.inputs.size() && !joined.precedes(graph, slot) ? live_position(joined.inputs[slot]) : "";
 }
 
 JoinedSource::JoinedSource(const SourceContext& context, Open open) : context_(context), open_(std::move(open)) {
@@ -207,23 +195,24 @@ StatusOr<std::vector<std::vector<LoggedSource>>> JoinedSource::divide(std::span<
     return make_error(ErrorId::kStateDamaged, "could not read the saved positions of the job's inputs");
   };
   for (const auto& [record, place] : records) {
-    JoinedPosition position;
-    if (!record.position.starts_with(kJoinedMark))
-      position.inputs = {record.position};
-    else if (!read_fields(std::string_view(record.position).substr(kJoinedMark.size()), &position))
-      return damaged();
+    std::optional<JoinedPosition> decoded = decode_joined_position(record.position);
+    if (!decoded) return damaged();
+    JoinedPosition& position = *decoded;
     // The inputs that an update has added are missing from the earlier records.
     if (context_.graph.input_slots.empty() ? position.inputs.size() != inputs_.size()
                                            : position.inputs.size() > inputs_.size())
       return damaged();
     for (size_t i = 0; i < position.inputs.size(); ++i) {
+      if (position.precedes(context_.graph, i)) continue;
       const std::vector<SourceShare> shares(record.shares.size());
       parts[i].push_back({{record.epoch, record.time_ns, shares, std::move(position.inputs[i])}, place});
     }
     for (size_t reader = 0; reader < record.shares.size(); ++reader) {
       for (const Split& split : record.shares[reader].splits) {
-        if (input_of_file(split.file) >= position.inputs.size()) return damaged();
-        parts[input_of_file(split.file)].back().record.shares[reader].splits.push_back(within_input(split));
+        const size_t slot = input_of_file(split.file);
+        if (slot >= position.inputs.size()) return damaged();
+        RS_CHECK(!position.precedes(context_.graph, slot), "the task has removed the splits of former inputs");
+        parts[slot].back().record.shares[reader].splits.push_back(within_input(split));
       }
     }
   }
@@ -405,7 +394,8 @@ std::string JoinedSource::position() {
     position.complete &= input->source->is_complete(position.inputs.emplace_back(input->source->position()));
   }
   RS_CHECK(position.complete || bytes_until_complete_ > 0, "a source writes a complete position when it is told to");
-  const std::string bytes = std::string(kJoinedMark) + write_fields(position);
+  for (const SlotUse& use : slot_uses(context_.graph)) position.generations.push_back(use.generation);
+  const std::string bytes = encode_joined_position(position);
   bytes_until_complete_ =
       position.complete ? bytes.size() : bytes_until_complete_ - std::min(bytes_until_complete_, bytes.size());
   return bytes;

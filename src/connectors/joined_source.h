@@ -10,8 +10,9 @@
 #include "engine/source/source.h"
 
 namespace rs {
-// Returns one input's part of a recorded position. It is empty if the job did not have that input yet.
-std::string position_of_input(const std::string& position, size_t input);
+// Returns the part of a recorded position for the input that has this slot in `graph`. It is empty if the job did not
+// have that input yet.
+std::string position_of_input(const std::string& position, const Graph& graph, size_t slot);
 
 class JoinedSource final : public Source, SeparateInputs {
  public:

@@ -9,15 +9,17 @@
 #include "io/real/real.h"
 #include "lifecycle/input_identity.h"
 #include "plan/bind/inputs.h"
+#include "plan/stored/stored_plan.h"
 
 namespace rs {
 namespace {
 
 // The job may be running. If its log cannot be read now, the update looks again when it has stopped.
-std::vector<TailEpoch> recorded_tail_epochs(const std::string& state, uint32_t slot, io::Directory* directory) {
+std::vector<TailEpoch> recorded_tail_epochs(const std::string& state, const Graph& stored, uint32_t slot,
+                                            io::Directory* directory) {
   std::vector<TailEpoch> epochs;
   for (const LoggedSource& logged : peek_at_pacer(state, directory))
-    if (auto position = decode_tail_position(position_of_input(logged.record.position, slot)))
+    if (auto position = decode_tail_position(position_of_input(logged.record.position, stored, slot)))
       epochs.push_back({{}, *std::move(position)});
   return epochs;
 }
@@ -68,7 +70,9 @@ StatusOr<RemainingInput> RunInputs::examine(size_t input, uint32_t slot) const {
   Graph graph;
   graph.files = first.files;
   graph.find_logs = deps_.site.log_finder(input);
-  const std::vector<TailEpoch> epochs = recorded_tail_epochs(deps_.options.state.value(), slot, &deps_.directory);
+  const Graph stored = decode_plan(record_.plan).value_or(StoredPlan()).graph;
+  const std::vector<TailEpoch> epochs =
+      recorded_tail_epochs(deps_.options.state.value(), stored, slot, &deps_.directory);
   RS_ASSIGN_OR_RETURN(missing, missing_log_lines(graph, epochs, &deps_.directory));
   return RemainingInput{.missing = std::move(missing)};
 }

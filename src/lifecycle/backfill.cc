@@ -132,13 +132,16 @@ void continue_backfills(const Graph& before, const std::vector<std::optional<uin
       }
     }
   }
+  const std::set<uint32_t> added = new_slots(before, *after);
   for (const Backfill& backfill : before.tasks[0].backfills)
-    if (last_backfill(*after, backfill.slot) == 0) after->tasks[0].backfills.push_back(backfill);
+    if (last_backfill(*after, backfill.slot) == 0 && !added.contains(backfill.slot))
+      after->tasks[0].backfills.push_back(backfill);
 }
 
 bool reads_history(const Graph& before, const Graph& after) {
+  const std::set<uint32_t> added = new_slots(before, after);
   for (size_t input = 0; input < after.inputs() && after.isolates_failures; ++input)
-    if (slot_of_input(after, input) >= slot_count(before) && has_history(after.source_of(input))) return true;
+    if (added.contains(slot_of_input(after, input)) && has_history(after.source_of(input))) return true;
   return begins_backfill(before, after);
 }
 

@@ -7,14 +7,16 @@
 #include "base/error.h"
 #include "base/time.h"
 #include "engine/source/input_slots.h"
+#include "lifecycle/reused_slots.h"
 #include "operators/ends/rows/rows.h"
 
 namespace rs {
-void assign_slots(const Graph& before, const InputOrigins& inputs, const std::set<uint32_t>& replayed, Graph* after) {
+Status assign_slots(const Graph& before, const InputOrigins& inputs, const std::set<uint32_t>& replayed, Graph* after) {
   std::vector<uint32_t>& slots = after->input_slots = {};
   uint32_t next = slot_count(before);
   for (const std::optional<uint32_t> old : inputs)
     slots.push_back(old && !replayed.contains(slot_of_input(before, *old)) ? slot_of_input(before, *old) : next++);
+  RS_ASSIGN_OR_RETURN(uses, next > kMaxInputs ? reuse_slots(before, *after, &slots) : slot_uses(before));
   const Graph ordered = in_slot_order(before);
   after->dropped_inputs.clear();
   for (uint32_t slot = 0; slot < slot_count(before); ++slot)
@@ -22,22 +24,16 @@ void assign_slots(const Graph& before, const InputOrigins& inputs, const std::se
   if (after->dropped_inputs.empty() && std::ranges::is_sorted(slots) && next == slot_count(before) &&
       before.input_slots.empty())
     slots.clear();
+  set_slot_uses(uses, after);
+  if (next > slot_count(before) && after->sources.size() > 1)
+    return update_refused("a job in which several tasks read the input can neither gain an input nor replay one");
+  return Ok();
 }
 
 std::string name_of_slot(const ComparedJob& job, uint32_t slot) {
   for (size_t input = 0; input < job.graph.inputs(); ++input)
     if (slot_of_input(job.graph, input) == slot) return input_name(job.identity, input);
   return "an input";
-}
-
-Status check_slots(const ComparedJob& before, const Graph& after) {
-  if (slot_count(after) > kMaxInputs)
-    return make_error(ErrorId::kUpdateRefused,
-                      absl::StrCat("a job can have ", kMaxInputs, " inputs in its life, counting each replay as one"),
-                      {{"next", "start it over with --fresh, and with stale=delete after each table of PostgreSQL"}});
-  if (slot_count(after) > slot_count(before.graph) && after.sources.size() > 1)
-    return update_refused("a job in which several tasks read the input can neither gain an input nor replay one");
-  return Ok();
 }
 
 Status check_reading(const ComparedJob& before, const InputOrigins& inputs, const InputChanges& changes,
@@ -59,14 +55,18 @@ void list_inputs(const ComparedJob& before, const JobIdentity& identity, const G
   const auto list = [change](const std::string& verb, const std::string& name, const char* rest) {
     if (!absl::EndsWith(name, ":idle")) change->lines.push_back(verb + name + rest);
   };
+  const std::set<uint32_t> added = new_slots(before.graph, after);
   for (size_t input = 0; input < after.inputs(); ++input) {
-    if (slot_of_input(after, input) < slot_count(before.graph)) continue;
+    if (!added.contains(slot_of_input(after, input))) continue;
     const std::string name = input_name(identity, input);
     change->inputs[input] ? list("read ", name, " again") : list("add the input ", name, "");
   }
   for (uint32_t old = 0; old < before.graph.inputs(); ++old)
     if (std::ranges::count(change->inputs, std::optional(old)) == 0)
       list("drop the input ", input_name(before.identity, old), "");
+  for (const std::string& name : forgotten_replication_slots(before.graph, after))
+    change->warnings.push_back("the job no longer tries to drop the replication slot " + name +
+                               "; if the server still has it, drop it there");
 }
 
 StatusOr<InputChanges> examine_inputs(const ComparedJob& before, const ChangeOptions& options, const Graph& after,

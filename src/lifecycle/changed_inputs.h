@@ -7,12 +7,12 @@ namespace rs {
 using InputOrigins = std::vector<std::optional<uint32_t>>;  // JobChange::inputs
 
 // An input whose old slot is among the `replayed` takes a new one, as an added input does.
-void assign_slots(const Graph& before, const InputOrigins& inputs, const std::set<uint32_t>& replayed, Graph* after);
+// Errors: kUpdateRefused.
+Status assign_slots(const Graph& before, const InputOrigins& inputs, const std::set<uint32_t>& replayed, Graph* after);
 std::string name_of_slot(const ComparedJob& job, uint32_t slot);
 bool has_finite_input(const Graph& graph, const std::set<uint32_t>& slots);
 
-// Errors of both: kUpdateRefused.
-Status check_slots(const ComparedJob& before, const Graph& after);
+// Errors: kUpdateRefused.
 Status check_reading(const ComparedJob& before, const InputOrigins& inputs, const InputChanges& changes,
                      const Graph& after);
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "engine/source/input_slots.h"
 #include "engine/time/time_paths.h"
 #include "operators/verb.h"
 
@@ -35,6 +36,13 @@ std::set<uint32_t> time_senders(const Graph& graph, uint32_t group) {
         senders.insert(sender);
   }
   return senders;
+}
+
+// An old set may still have the clocks of the input that had the slot before.
+bool reads_reused_slot(const Graph& before, const Graph& after, GroupOutput output) {
+  if (output.first != after.sources.at(0)) return false;
+  const uint32_t slot = slot_of_input(after, after.tasks[output.first.value].outputs[output.index].input);
+  return generation_of_slot(after, slot) != generation_of_slot(before, slot);
 }
 
 void assign_set(GroupOutput output, uint64_t set, Graph* graph) {
@@ -86,8 +94,8 @@ void continue_clocks(const Graph& before, const std::vector<std::optional<uint32
     const std::vector<GroupOutput> old = origin ? old_outputs[old_starts[*origin]] : std::vector<GroupOutput>();
     for (size_t i = 0; const GroupOutput output : outputs[starts[group]]) {
       const uint64_t planned = after->tasks[output.first.value].outputs[output.index].clock_set;
-      assign_set(output,
-                 i < old.size() ? before.tasks[old[i].first.value].outputs[old[i].index].clock_set : new_set(planned),
+      const bool is_kept = i < old.size() && !reads_reused_slot(before, *after, output);
+      assign_set(output, is_kept ? before.tasks[old[i].first.value].outputs[old[i].index].clock_set : new_set(planned),
                  after);
       ++i;
     }

@@ -97,13 +97,12 @@ std::vector<bool> groups_with_origin(const std::vector<std::optional<uint32_t>>&
 }  // namespace
 
 struct FillSide {
-  explicit FillSide(const Graph& old)
-      : graph(old), prints(graph), past(graph, std::vector(graph.size(), true), slot_count(old)) {}
+  explicit FillSide(const Graph& old) : graph(old), prints(graph), past(graph, std::vector(graph.size(), true)) {}
   FillSide(const FillSetup& setup, const FillSide& old)
       : graph(setup.after),
         prints(graph),
         served(ServedRows({old.graph, old.prints}, {graph, prints}, setup.origins, fills_from_views(setup.after))),
-        past(graph, groups_with_origin(setup.origins), slot_count(setup.before),
+        past(graph, groups_with_origin(setup.origins), new_slots(setup.before, setup.after),
              {&*served, groups_that_gain_expiry(old.graph, graph, setup.origins)}) {}
 
   const GroupGraph graph;
@@ -121,8 +120,7 @@ class Fill::Steps {
         circuits_(setup_.logs, setup_.writer, setup_.woken, &spool_),
         old_(setup_.before),
         new_(setup_, old_),
-        awaits_input_(slot_count(setup_.after) > slot_count(setup_.before) ||
-                      begins_backfill(setup_.before, setup_.after)) {
+        awaits_input_(!new_slots(setup_.before, setup_.after).empty() || begins_backfill(setup_.before, setup_.after)) {
     steps_.emplace_back([this] { return read_last_epoch(); });
   }
 

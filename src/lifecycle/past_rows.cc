@@ -17,13 +17,14 @@ void PastRows::Gap::add(const Gap& other) {
   missed.insert(other.missed.begin(), other.missed.end());
 }
 
-PastRows::PastRows(const GroupGraph& graph, std::vector<bool> has_state, uint32_t first_new_slot)
-    : PastRows(graph, std::move(has_state), first_new_slot, {}) {}
+PastRows::PastRows(const GroupGraph& graph, std::vector<bool> has_state)
+    : PastRows(graph, std::move(has_state), {}, {}) {}
 
-PastRows::PastRows(const GroupGraph& graph, std::vector<bool> has_state, uint32_t first_new_slot, Inherited inherited)
+PastRows::PastRows(const GroupGraph& graph, std::vector<bool> has_state, std::set<uint32_t> new_slots,
+                   Inherited inherited)
     : graph_(graph),
       has_state_(std::move(has_state)),
-      first_new_slot_(first_new_slot),
+      new_slots_(std::move(new_slots)),
       inherited_(std::move(inherited)),
       kept_slots_(graph.size()),
       slots_(graph.size()) {
@@ -58,7 +59,7 @@ uint32_t PastRows::slot_of(const GroupEdge& edge) const { return slot_of_input(g
 std::set<uint32_t> PastRows::lacking_slots(uint32_t group) const {
   std::set<uint32_t> slots = slots_[group];
   std::erase_if(slots, [&](uint32_t slot) {
-    return slot >= first_new_slot_ ||
+    return new_slots_.contains(slot) ||
            (inherited_.backfilled.contains(slot) && !has_state_[group] && !kept_slots_[group].contains(slot));
   });
   return slots;
@@ -99,7 +100,7 @@ PastRows::Gap PastRows::gap(const GroupEdge& edge) const {
     return found;
   }
   found.slots = lacking_slots(edge.from);
-  if (edge.from == 0 && slot_of(edge) < first_new_slot_ && !inherited_.backfilled.contains(slot_of(edge)))
+  if (edge.from == 0 && !new_slots_.contains(slot_of(edge)) && !inherited_.backfilled.contains(slot_of(edge)))
     found.slots = {slot_of(edge)};
   found.has_deletions = !found.slots.empty() && graph_.has_weights(edge);
   return found;

@@ -36,9 +36,9 @@ class PastRows {
     std::set<uint32_t> backfilled = {};  // The slots whose past is read again for the groups without a state.
   };
 
-  // `has_state` says for each group whether its state is known. Inputs from `first_new_slot` on have no past.
-  PastRows(const GroupGraph& graph, std::vector<bool> has_state, uint32_t first_new_slot);
-  PastRows(const GroupGraph& graph, std::vector<bool> has_state, uint32_t first_new_slot, Inherited inherited);
+  // `has_state` says for each group whether its state is known. The inputs in `new_slots` have no past.
+  PastRows(const GroupGraph& graph, std::vector<bool> has_state);
+  PastRows(const GroupGraph& graph, std::vector<bool> has_state, std::set<uint32_t> new_slots, Inherited inherited);
 
   Way way(const GroupEdge& edge) const;
   Gap gap(const GroupEdges& edges) const;
@@ -58,7 +58,7 @@ class PastRows {
 
   const GroupGraph& graph_;
   const std::vector<bool> has_state_;
-  const uint32_t first_new_slot_;
+  const std::set<uint32_t> new_slots_;
   const Inherited inherited_;
   std::set<uint32_t> computed_totals_;
   std::vector<std::set<uint32_t>> kept_slots_;  // By group: those that reach it through a known state.

@@ -84,7 +84,8 @@ const char* other_output_advice(const TaskSpec& sink) {
 
 // Slots that the job no longer reads are left out.
 void add_missed_slots(std::set<uint32_t> slots, const std::vector<TaskId>& tasks, Graph* graph) {
-  const std::vector<uint32_t>&known = graph->tasks[tasks[0].value].missed_slots, &used = graph->input_slots;
+  const std::vector<uint32_t>& known = graph->tasks[tasks[0].value].missed_slots;
+  const std::span<const uint32_t> used = slots_of_inputs(*graph);
   slots.insert(known.begin(), known.end());
   std::erase_if(slots, [&used](uint32_t slot) { return !used.empty() && std::ranges::count(used, slot) == 0; });
   for (const TaskId task : tasks) graph->tasks[task.value].missed_slots.assign(slots.begin(), slots.end());
@@ -151,7 +152,7 @@ class Rebuild {
     std::vector<bool> has_state;
     for (const std::optional<uint32_t> origin : change->groups) has_state.push_back(origin.has_value());
     past_.emplace(
-        new_, std::move(has_state), slot_count(job_.graph),
+        new_, std::move(has_state), new_slots(job_.graph, after_),
         PastRows::Inherited{&*served_, groups_that_gain_expiry(old_, new_, change->groups), options_.backfilled});
     plan_views();
     for (uint32_t group = 1; group < new_.size(); ++group)
@@ -177,7 +178,7 @@ class Rebuild {
 
   // A sink can only take the rows of a replay if its earlier ones are taken back.
   Status check_replay(const std::set<uint32_t>& slots) const {
-    const PastRows past(old_, std::vector(old_.size(), true), slot_count(job_.graph));
+    const PastRows past(old_, std::vector(old_.size(), true));
     for (uint32_t sink = 1; sink < new_.size(); ++sink) {
       const std::optional<uint32_t> origin = change_->groups[sink];
       if (!origin || !new_.task(sink).sink || is_quarantine(new_.task(sink))) continue;
@@ -424,7 +425,7 @@ class Rebuild {
   }
 
   PastRows::Gap gap_of_result(uint32_t old_sink) const {
-    const PastRows past(old_, std::vector(old_.size(), true), slot_count(job_.graph));
+    const PastRows past(old_, std::vector(old_.size(), true));
     return old_.converter_of(old_sink) ? PastRows::Gap() : past.gap(old_.edges_of_sink(old_sink));
   }
 
@@ -552,8 +553,7 @@ StatusOr<PlannedRebuild> plan_rebuild(const ComparedJob& before, const JobIdenti
     replayed.insert(slot_of_input(before.graph, inputs[input].value()));
   for (const Graph planned = *after;; *after = planned) {
     JobChange change{.stages = std::vector<std::optional<size_t>>(identity.stages.size()), .inputs = inputs};
-    assign_slots(before.graph, inputs, replayed, after);
-    RS_RETURN_IF_ERROR(check_slots(before, *after));
+    RS_RETURN_IF_ERROR(assign_slots(before.graph, inputs, replayed, after));
     Rebuild rebuild(before, identity, options, after);
     RS_RETURN_IF_ERROR(rebuild.plan(&change));
     const size_t count = replayed.size();
@@ -601,10 +601,10 @@ std::optional<PlannedRebuild> plan_backfill(const ComparedJob& before, const Job
     return std::nullopt;
   const Origins inputs = match_inputs(before.identity, identity);
   JobChange change{.stages = std::vector<std::optional<size_t>>(identity.stages.size()), .inputs = inputs};
-  assign_slots(before.graph, inputs, {}, after);
+  if (!assign_slots(before.graph, inputs, {}, after).ok()) return std::nullopt;
   Rebuild rebuild(before, identity, options, after);
-  if (!check_slots(before, *after).ok() || !rebuild.plan(&change).ok() || !rebuild.gap().slots.empty() ||
-      !rebuild.gap().missed.empty() || !check_replaced_inputs(before, identity, rebuild, inputs).ok())
+  if (!rebuild.plan(&change).ok() || !rebuild.gap().slots.empty() || !rebuild.gap().missed.empty() ||
+      !check_replaced_inputs(before, identity, rebuild, inputs).ok())
     return std::nullopt;
   options.backfilled = add_backfills(before.graph, change.groups, options.backfilled, after);
   if (options.backfilled.empty()) return std::nullopt;

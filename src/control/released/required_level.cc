@@ -8,6 +8,7 @@
 #include "control/release_level.h"
 #include "control/released/job_formats.h"
 #include "engine/circuit/members.h"
+#include "engine/source/input_slots.h"
 #include "lifecycle/kept_measures.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/weighted/specs.h"
@@ -76,7 +77,8 @@ uint32_t revision_number(const JobSpec& job, uint32_t level) {
 
 uint32_t required_level(const SubmittedJob& job) {
   if (job.graph.revision > kRevision050 || has_circuit(job.graph) || !job.former_circuits.empty() ||
-      job.graph.isolates_failures || job.graph.backlog_bytes > 0 || std::ranges::any_of(job.graph.tasks, keeps_backlog))
+      job.graph.isolates_failures || job.graph.backlog_bytes > 0 ||
+      std::ranges::any_of(job.graph.tasks, keeps_backlog) || !slot_uses(job.graph).empty())
     return kLevel060;
   for (const std::vector<TaskId> starts = group_starts(job.graph); const uint32_t group : job.filled)
     if (fill_replaces_state(job.graph.tasks[starts.at(group).value])) return kLevel060;

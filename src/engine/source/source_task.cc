@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/variants.h"
 #include "engine/log/log_progress.h"
+#include "engine/source/joined_position.h"
 #include "engine/spill/scratch.h"
 #include "format/binary_input.h"
 #include "format/text/scan.h"
@@ -72,6 +73,7 @@ std::vector<Split> SourceTask::fetched_runs(const std::vector<Split>& splits) co
 Status SourceTask::recover(LogContents&& contents) {
   StatusOr<TaskHistory> history = read_history(std::move(contents));
   if (!history.ok()) return history.status();
+  RS_RETURN_IF_ERROR(forget_former_inputs(graph_, history->sources));
   if (is_pacer()) {
     pacer_.emplace(graph_.sources.size(), pacing_of(graph_, world_), world_.autoscales ? 0 : epochs_ahead(graph_, id_));
     for (TaskId source : graph_.sources) peers_.push_back({.task = source});

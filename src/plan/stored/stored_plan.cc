@@ -8,6 +8,7 @@
 #include "base/fields.h"
 #include "base/released/revision.h"
 #include "engine/graph_check.h"
+#include "engine/source/input_slots.h"
 #include "engine/task/repair.h"
 #include "operators/stored_form.h"
 #include "plan/stored/definition.h"
@@ -277,6 +278,20 @@ Status check_repairs(const TaskSpec& task) {
   return check_operators({.tasks = {{.chain = task.input_repair}}});
 }
 
+// Returns nothing if they are damaged.
+std::optional<std::vector<SlotUse>> take_slot_uses(stored::Plan* message) {
+  const int count = message->slot_generations_size(), inputs = message->input_slots_size();
+  if (std::cmp_greater(inputs, kMaxInputs) || message->slot_places_size() != count ||
+      (count > 0 && (std::cmp_not_equal(count, kMaxInputs) || inputs == 0)))
+    return std::nullopt;
+  std::vector<SlotUse> uses;
+  for (int slot = 0; slot < count; ++slot)
+    uses.push_back({message->slot_generations(slot), message->slot_places(slot)});
+  message->clear_slot_generations();
+  message->clear_slot_places();
+  return uses;
+}
+
 bool is_planned_from(const JobSpec& definition, const Graph& graph) {
   size_t stages = 0;
   for (const TaskId first : group_starts(graph)) stages += graph.tasks[first.value].stages.size();
@@ -292,8 +307,14 @@ bool has_places_in(const TappableStage& stage, size_t groups) {
 std::string encode_plan(StoredPlan plan) {
   Graph& graph = plan.graph;
   graph.joined.insert(graph.joined.begin(), {graph.source, graph.files});
+  const std::vector<SlotUse> uses = slot_uses(graph);
+  set_slot_uses({}, &graph);
   PlanSaver saver;
   saver.message(plan, saver.plan);
+  for (const SlotUse& use : uses) {
+    saver.plan.add_slot_generations(use.generation);
+    saver.plan.add_slot_places(use.place);
+  }
   if (plan.definition) saver.plan.set_definition(encode_definition(*plan.definition));
   return saver.plan.SerializeAsString();
 }
@@ -312,12 +333,14 @@ StatusOr<StoredPlan> decode_plan(std::string_view bytes) {
     plan.definition = std::make_shared<const JobSpec>(std::move(definition));
     message.clear_definition();
   }
+  const std::optional<std::vector<SlotUse>> uses = take_slot_uses(&message);
   loader.message(plan, message);
   if (loader.has_unknown_fields || !is_known_revision(plan.graph.revision))
     return make_error(ErrorId::kJournalFormat, "the job was planned by a newer version",
                       {{"next", "run that version, on all nodes of a cluster"}});
   Graph& graph = plan.graph;
-  if (!loader.is_valid || graph.joined.empty()) return damaged();
+  if (!loader.is_valid || graph.joined.empty() || !uses) return damaged();
+  set_slot_uses(*uses, &graph);
   graph.source = std::move(graph.joined[0].source);
   graph.files = std::move(graph.joined[0].files);
   graph.joined.erase(graph.joined.begin());

@@ -41,9 +41,9 @@ Feed::Feed(const SourceContext& context, io::CallThreads* threads, SourceLibrary
       batch_bytes_(std::clamp<uint64_t>(context.graph.policy.live_epoch_bytes, 1, kLargestBatchBytes)),
       backoff_(context.clock, context.waits) {}
 
-bool Feed::start(std::span<const StoredPosition> stored) {
+bool Feed::start(std::span<const StoredPosition> stored, uint64_t reused) {
   RS_CHECK(!queue_, "a feed starts once");
-  std::optional<ReadPosition> position = restore_position(stored, subscription_);
+  std::optional<ReadPosition> position = restore_position(stored, subscription_, reused);
   if (!position) return false;
   taken_ = *std::move(position);
   had_slot_ = !stored.empty() && stored.back().lsn != 0;

@@ -15,8 +15,8 @@ class Feed {
  public:
   Feed(const SourceContext& context, io::CallThreads* threads, SourceLibrary* library, Subscription subscription);
 
-  // Takes the positions of the logged epochs, oldest first. Returns false if they do not fit the subscription.
-  bool start(std::span<const StoredPosition> stored);
+  // Takes the arguments of restore_position(). Returns false if the positions do not fit the subscription.
+  bool start(std::span<const StoredPosition> stored, uint64_t reused);
   StatusOr<int64_t> advance();  // See SplitEnumerator::discover().
 
   bool has_lines(size_t place) const;  // True if the open epoch can take lines of this table now.

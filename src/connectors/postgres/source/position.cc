@@ -1,6 +1,7 @@
 #include "connectors/postgres/source/position.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/fields.h"
 #include "connectors/postgres/statements.h"
@@ -146,23 +147,24 @@ bool is_sound(const WholePosition& whole, const Subscription& subscription) {
 }
 
 // The job drops its slot with its last table, so a table that an update adds after that begins anew.
-ReadPosition for_present_inputs(WholePosition whole, const Subscription& subscription) {
+ReadPosition for_present_inputs(WholePosition whole, const Subscription& subscription, uint64_t reused) {
   const std::vector<SourceInput>& inputs = subscription.inputs;
-  if (std::ranges::all_of(std::span(inputs).first(whole.places), &SourceInput::is_dropped))
-    whole = {.tables = FollowedTableList()};
+  const auto is_new = [&](uint32_t place) { return place >= whole.places || (reused >> place & 1) != 0; };
+  const auto is_gone = [&](uint32_t place) { return inputs[place].is_dropped || is_new(place); };
+  if (std::ranges::all_of(std::views::iota(0U, whole.places), is_gone)) whole = {.tables = FollowedTableList()};
   ReadPosition position = whole.position;
   FollowedTableList tables;
   for (size_t i = 0; i < whole.tables.value().size(); ++i) {
     FollowedTable& followed = (*whole.tables)[i];
     const SourceInput& input = inputs[followed.place];
     if (i == whole.position.partial) position.partial = static_cast<uint32_t>(tables.size());
-    if (i == whole.position.partial && input.is_dropped) position.last_key.clear();
+    if (i == whole.position.partial && is_gone(followed.place)) position.last_key.clear();
     followed.table.database = input.table.database;
     followed.table.has_types = input.table.has_types;
-    if (!input.is_dropped) tables.push_back(std::move(followed));
+    if (!is_gone(followed.place)) tables.push_back(std::move(followed));
   }
-  for (uint32_t place = whole.places; place < inputs.size(); ++place)
-    if (!inputs[place].is_dropped && !inputs[place].table.capture.is_pattern)
+  for (uint32_t place = 0; place < inputs.size(); ++place)
+    if (is_new(place) && !inputs[place].is_dropped && !inputs[place].table.capture.is_pattern)
       tables.push_back({.place = place, .table = inputs[place].table});
   position.tables = std::make_shared<const FollowedTableList>(std::move(tables));
   return position;
@@ -186,7 +188,8 @@ StoredPosition store_position(const ReadPosition& position, const Subscription& 
   return stored;
 }
 
-std::optional<ReadPosition> restore_position(std::span<const StoredPosition> stored, const Subscription& subscription) {
+std::optional<ReadPosition> restore_position(std::span<const StoredPosition> stored, const Subscription& subscription,
+                                             uint64_t reused) {
   if (subscription.slot.empty()) return ReadPosition{.is_complete = !stored.empty() && stored.back().copied_tables > 0};
   WholePosition last{.tables = FollowedTableList()};
   if (!stored.empty()) {
@@ -196,6 +199,6 @@ std::optional<ReadPosition> restore_position(std::span<const StoredPosition> sto
     if (!whole || !is_sound(*whole, subscription)) return std::nullopt;
     last = *std::move(whole);
   }
-  return for_present_inputs(std::move(last), subscription);
+  return for_present_inputs(std::move(last), subscription, reused);
 }
 }  // namespace rs::postgres

@@ -79,6 +79,8 @@ void fields_of(StoredPosition& position, Fields& f) {
 // Without `has_tables`, the result can be restored only after a position that has the same tables.
 StoredPosition store_position(const ReadPosition& position, const Subscription& subscription, bool has_tables);
 // Takes the positions of the logged epochs, oldest first. The result has a table for each input that names one, and
-// none for an input that is dropped. It is empty if a position is damaged.
-std::optional<ReadPosition> restore_position(std::span<const StoredPosition> stored, const Subscription& subscription);
+// none for an input that is dropped. It is empty if a position is damaged. `reused` has a bit for each place that
+// another input has got since the last position.
+std::optional<ReadPosition> restore_position(std::span<const StoredPosition> stored, const Subscription& subscription,
+                                             uint64_t reused = 0);
 }  // namespace rs::postgres

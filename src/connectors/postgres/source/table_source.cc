@@ -1,5 +1,7 @@
 #include "connectors/postgres/source/table_source.h"
 
+#include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,6 +13,7 @@
 #include "connectors/postgres/source/column_use.h"
 #include "connectors/postgres/source/feed.h"
 #include "connectors/postgres/source/subscription.h"
+#include "engine/source/input_slots.h"
 #include "format/text/scan.h"
 
 namespace rs::postgres {
@@ -21,10 +24,30 @@ constexpr std::string_view kInputPositionTag = "PGS1", kShortPositionTag = "PGS2
 struct InputPosition {
   StoredPosition feed = {};  // Only the first input of a feed stores it.
   LoggedLines::Epoch lines = {};
+  // For each place of the feed, a number that differs between the inputs that have had it. Only the first input stores
+  // them, and only if the job has reused an input slot. A missing one is zero.
+  std::vector<uint64_t> holders = {};
 };
 template <class Fields>
 void fields_of(InputPosition& position, Fields& f) {
   f(position.feed, position.lines);
+  f.tail(position, &InputPosition::holders);
+}
+
+// Returns the inputs of the job that use this replication slot, by their input slots.
+StatusOr<std::map<size_t, SourceInput>> inputs_of_feed(const SourceContext& context, const std::string& slot,
+                                                       const ExternalAccess& access) {
+  std::map<size_t, SourceInput> inputs;
+  for (size_t input = 0; input < context.job->inputs(); ++input) {
+    const SourceBinding& source = context.job->source_of(input);
+    if (source.connector != context.graph.source.connector) continue;
+    RS_ASSIGN_OR_RETURN(end, decode_end(source.config));
+    RS_ASSIGN_OR_RETURN(subscription, subscription_of(end, access));
+    if (subscription.slot != slot) continue;
+    inputs[input] = {subscription.inputs[0].table, column_use(*context.job, input), source.is_dropped,
+                     subscription.inputs[0].has_deletion_times};
+  }
+  return inputs;
 }
 
 class TableSource final : public Source {
@@ -42,6 +65,7 @@ class TableSource final : public Source {
     RS_RETURN_IF_ERROR(status_);
     const Status damaged = make_error(ErrorId::kStateDamaged, "could not read the job's position in " + name_);
     std::vector<StoredPosition> positions;
+    std::vector<uint64_t> holders;
     for (const LoggedSource& logged : records) {
       const std::string_view bytes = logged.record.position;
       InputPosition position;
@@ -50,8 +74,13 @@ class TableSource final : public Source {
         return damaged;
       if (is_complete(bytes)) positions.clear();
       positions.push_back(std::move(position.feed));
+      holders = std::move(position.holders);
     }
-    return table_ > 0 || feed_->start(positions) ? Ok() : damaged;
+    holders.resize(holders_.size());
+    uint64_t reused = 0;
+    for (size_t place = 0; place < holders_.size(); ++place)
+      if (holders[place] != holders_[place]) reused |= uint64_t{1} << place;
+    return table_ > 0 || feed_->start(positions, reused) ? Ok() : damaged;
   }
 
   StatusOr<int64_t> discover() override { return table_ == 0 ? feed_->advance() : kNever; }
@@ -79,7 +108,7 @@ class TableSource final : public Source {
     bool has_tables = true;
     StoredPosition feed = table_ == 0 ? feed_->close_epoch(&has_tables) : StoredPosition();
     return std::string(has_tables ? kInputPositionTag : kShortPositionTag) +
-           write_fields(InputPosition{std::move(feed), lines_.close_epoch()});
+           write_fields(InputPosition{std::move(feed), lines_.close_epoch(), holders_});
   }
   bool is_complete(std::string_view position) const override { return !position.starts_with(kShortPositionTag); }
   void require_complete_position() override { feed_->require_complete_position(); }
@@ -103,7 +132,8 @@ class TableSource final : public Source {
                       : "start over with a publication= whose column list or row filter leaves the large value out"}});
   }
 
-  // The inputs whose slots have the same name share a feed, which the first of them creates and drives.
+  // The inputs whose slots have the same name share a feed, which the one with the lowest input slot
+  // creates, and the one in the first place drives.
   Status join_feed(const SourceContext& context, const ExternalEnd& end, const ExternalAccess& access) {
     RS_ASSIGN_OR_RETURN(subscription, subscription_of(end, access));
     subscription.is_temporary = end.settings.contains(kWithoutState);
@@ -113,25 +143,44 @@ class TableSource final : public Source {
     subscription.skips_missing = context.graph.source.skip_missing;
     subscription.inputs[0].is_dropped = context.graph.source.is_dropped;
     subscription.inputs[0].use = column_use(context.job != nullptr ? *context.job : context.graph, context.input);
-    for (size_t input = 0; may_share && input < context.job->inputs(); ++input) {
-      const SourceBinding& other = context.job->source_of(input);
-      if (input == context.input || other.connector != context.graph.source.connector) continue;
-      RS_ASSIGN_OR_RETURN(other_end, decode_end(other.config));
-      RS_ASSIGN_OR_RETURN(others, subscription_of(other_end, access));
-      if (others.slot != subscription.slot) continue;
-      subscription.inputs.push_back({others.inputs[0].table, column_use(*context.job, input), other.is_dropped,
-                                     others.inputs[0].has_deletion_times});
-      table_ += input < context.input ? 1 : 0;
+    bool creates_feed = true;
+    if (may_share) {
+      RS_ASSIGN_OR_RETURN(inputs, inputs_of_feed(context, subscription.slot, access));
+      inputs[context.input] = subscription.inputs[0];
+      creates_feed = inputs.begin()->first == context.input;
+      RS_RETURN_IF_ERROR(assign_places(context, inputs, &subscription));
     }
-    feed_ = table_ == 0 ? std::make_shared<Feed>(context, access.threads, &source_library(access), subscription)
-                        : std::static_pointer_cast<Feed>((*context.shared)[subscription.slot]);
+    feed_ = creates_feed ? std::make_shared<Feed>(context, access.threads, &source_library(access), subscription)
+                         : std::static_pointer_cast<Feed>((*context.shared)[subscription.slot]);
     if (may_share) (*context.shared)[subscription.slot] = feed_;
     return feed_ != nullptr ? Ok() : make_error(ErrorId::kStateDamaged, "could not open the inputs beside " + name_);
   }
 
+  // A stored position may name places that no input has any longer, so the free ones count as dropped inputs.
+  Status assign_places(const SourceContext& context, const std::map<size_t, SourceInput>& inputs,
+                       Subscription* subscription) {
+    const std::vector<SlotUse> uses = slot_uses(*context.job);
+    const SourceInput vacant{.table = inputs.begin()->second.table, .is_dropped = true};
+    subscription->inputs.assign(uses.empty() ? inputs.size() : uses.size(), vacant);
+    std::vector<uint64_t> holders(uses.size());
+    std::set<size_t> places;
+    for (const auto& [slot, input] : inputs) {
+      const size_t place = uses.empty() ? places.size() : uses[slot].place;
+      places.insert(place);
+      subscription->inputs.at(place) = input;
+      if (slot == context.input) table_ = place;
+      if (!uses.empty() && uses[slot].generation > 0) holders[place] = uses[slot].generation * kMaxInputs + slot;
+    }
+    if (table_ == 0) holders_ = std::move(holders);
+    return places.size() == inputs.size() && places.contains(0)
+               ? Ok()
+               : make_error(ErrorId::kStateDamaged, "the plan has wrong places for the inputs beside " + name_);
+  }
+
   const std::string name_;
   std::shared_ptr<Feed> feed_;
-  size_t table_ = 0;  // Its place among the tables of the feed.
+  size_t table_ = 0;               // Its place among the tables of the feed.
+  std::vector<uint64_t> holders_;  // See InputPosition::holders.
   size_t most_row_bytes_ = SIZE_MAX;
   const Status status_;
   LoggedLines lines_;
