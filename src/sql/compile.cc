@@ -157,10 +157,14 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
     if (fixes_now) builder.now_micros = options.start.micros;
   }
   const RunQuery run = [&](const Sink& result) { return run_query(result, builder, source, options); };
-  Binder binder(text, script, {inspect, options.files, &query.sampled_types}, pipe, run, &builder);
+  std::set<std::string> sampled;
+  Binder binder(text, script, {inspect, options.files, &query.sampled_types, nullptr, &sampled}, pipe, run, &builder);
   BoundScript bound =
       binder.bind(options.prints_records, options.serves_views, options.earlier && options.earlier->unbounded());
   RS_RETURN_IF_ERROR(builder.error());
+  // A server forgets a dropped table, so that its plan does not grow and a new table gets the types of its own sample.
+  if (options.serves_views)
+    std::erase_if(query.sampled_types, [&](const auto& each) { return !sampled.contains(each.first); });
   if (builder.uses_start) query.start = options.start;
   query.tables = std::move(bound.tables);
   query.parallelism = bound.parallelism;

@@ -275,6 +275,7 @@ void describe_types(const JobSpec& job, const SourceAccess& access, const Rules&
     source->has_cells = table->format == TableFormat::kCsv;
     source->columns = table->sampled_types;
     if (access.sampled_types != nullptr) keep_stored_types(&source->columns, &(*access.sampled_types)[source->job]);
+    if (access.sampled_sources != nullptr) access.sampled_sources->insert(source->job);
     keep_stored_names(job, source);
   } else if (job.source.scheme.starts_with("postgres") && rules.has_postgres_dialect) {
     for (DataType& column : source->columns.children)

@@ -1,6 +1,7 @@
 // The strings after FROM and TO.
 #pragma once
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,7 +21,8 @@ struct SourceAccess {
   io::Directory* files = nullptr;  // See CompileOptions.
   // The columns that it has keep their types, whatever the sample says now. The other sampled columns are added.
   SampledTypes* sampled_types = nullptr;
-  DatabaseUse* database = nullptr;  // If it is set, its tables are the only sources.
+  DatabaseUse* database = nullptr;                   // If it is set, its tables are the only sources.
+  std::set<std::string>* sampled_sources = nullptr;  // It gets the keys of `sampled_types` that the script uses.
 };
 
 struct SourceString {
