@@ -11,6 +11,8 @@
 namespace rs {
 namespace {
 constexpr size_t kSamples = 16, kFewestSamples = 3, kHashBytes = 64 << 10;
+// An unrelated log may hold the last lines by chance, but far apart. In an edited one, half of them lie within so many.
+constexpr uint64_t kNearLines = 64;
 
 // Samples are taken at fixed offsets, eight from each power of two to the next. This is the last one before `end`.
 uint64_t sample_before(uint64_t end) {
@@ -98,27 +100,32 @@ StatusOr<bool> has_samples(io::File& file, uint64_t start, uint64_t position, co
 StatusOr<std::optional<uint64_t>> find_position(io::File& file, uint64_t start, const TailMark& mark) {
   if (mark.last_lines.size() <= kSamples) return std::nullopt;
   const auto last = std::span(mark.last_lines).subspan(kSamples);
-  std::vector<uint64_t> counts(last.size()), ends(last.size());
+  std::vector<uint64_t> counts(last.size()), ends(last.size()), numbers(last.size());
+  uint64_t number = 0;
   std::vector<size_t> expected(last.size());  // Which line would extend the run that began with this one.
   const uint64_t limit = start + 2 * (mark.read - mark.start) + kHashBytes;
   RS_RETURN_IF_ERROR(hash_lines(file, start, limit, [&](uint32_t crc, uint64_t end) {
+    ++number;
     for (size_t i = 0; i < last.size(); ++i) {
       const bool begins = crc == last[i];
       const bool extends = counts[i] > 0 && expected[i] < last.size() && crc == last[expected[i]];
       counts[i] += begins;
+      if (begins) numbers[i] = number;
       expected[i] = begins ? i + 1 : extends ? expected[i] + 1 : last.size();
       if (begins || extends) ends[i] = end;
     }
   }));
   uint64_t position = 0;
-  size_t found = 0;
+  std::vector<uint64_t> found;
   for (size_t i = 0; i < last.size(); ++i) {
     if (counts[i] != 1 || std::ranges::count(last, last[i]) != 1) continue;
     if (ends[i] < position) return std::nullopt;
     position = ends[i];
-    ++found;
+    found.push_back(numbers[i]);
   }
-  if (found < 2 || 2 * found < last.size()) return std::nullopt;
-  return position;
+  const size_t half = std::max<size_t>((last.size() + 1) / 2, 2);
+  for (size_t i = half; i <= found.size(); ++i)
+    if (found[i - 1] - found[i - half] < kNearLines) return position;
+  return std::nullopt;
 }
 }  // namespace rs

@@ -293,6 +293,15 @@ TEST(Tail, LinesThatRecurDoNotMakeANewLogAnEditedOne) {
   EXPECT_EQ(rig.take(), "tuesday\nping\npong\nping\npong\n");
 }
 
+TEST(Tail, ANewLogWithTheOldLinesFarApartIsNoEdit) {
+  TailRig rig(numbered(0, 400));
+  rig.take();
+  std::string second = "title\n" + numbered(0, 392);
+  for (int last = 392; last < 400; ++last) second += numbered(last, last + 1) + numbered(last * 100, last * 100 + 50);
+  rig.rewrite(second);
+  EXPECT_EQ(rig.take(), second);
+}
+
 TEST_P(TailChange, HolesAreSkippedAndSingleNulsStay) {
   const std::string hole(3 << 20, '\0'), binary("a\0b\n", 4);
   TailRig rig(hole + "one\n");
