@@ -394,7 +394,7 @@ std::string JoinedSource::position() {
     position.complete &= input->source->is_complete(position.inputs.emplace_back(input->source->position()));
   }
   RS_CHECK(position.complete || bytes_until_complete_ > 0, "a source writes a complete position when it is told to");
-  for (const SlotUse& use : slot_uses(context_.graph)) position.generations.push_back(use.generation);
+  for (const SlotUse& use : context_.graph.slot_uses) position.generations.push_back(use.generation);
   const std::string bytes = encode_joined_position(position);
   bytes_until_complete_ =
       position.complete ? bytes.size() : bytes_until_complete_ - std::min(bytes_until_complete_, bytes.size());

@@ -12,6 +12,7 @@
 #include "engine/circuit/members.h"
 #include "engine/program/program_error.h"
 #include "engine/spill/budget.h"
+#include "engine/task/kept_layout.h"
 #include "engine/task/key_filter.h"
 #include "engine/time/time_paths.h"
 #include "io/real/lmdb.h"
@@ -76,8 +77,10 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
     if (graph_->inputs() > 1 && (!job_->world_.is_replayable || may_log_filters))
       world.key_filters = &key_filters_.emplace(*graph_, wake_sources);
     std::map<TaskId, MemberWorld> members;
+    KeptLayout nothing;
+    KeptLayout* const kept = job_->world_.kept != nullptr ? job_->world_.kept : &nothing;
     for (uint32_t t = 0; t < by_id_.size(); ++t)
-      members[TaskId(t)].scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch)).get();
+      members[TaskId(t)].scratch = scratches_.emplace_back(kept->scratch_for(TaskId(t), scratch)).get();
     for (const TaskId id : running_tasks(*graph_)) {
       const uint32_t t = id.value;
       auto woken = [this, t] { runner_->wake(by_id_[t]); };
@@ -95,8 +98,13 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
       own.scratch = members.at(id).scratch;
       if (graph_->tasks[t].circuit) own.members = members;
       tasks_.push_back(make_task(*graph_, id, self, own, woken));
+      tasks_.back()->take_states(kept);
       for (const TaskId member : members_of(*graph_, id)) by_id_[member.value] = tasks_.back().get();
     }
+  }
+  void release_states(KeptLayout* kept) {
+    for (const auto& task : tasks_) task->release_states(kept);
+    for (auto& [id, each] : kept->operators) each.scratch = scratches_[id.value];
   }
   void start() {
     for (auto& task : tasks_) runner_->start(task.get(), graph_->tasks[task->id().value].name);
@@ -170,13 +178,13 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
   io::Runner* runner_ = nullptr;
   std::optional<LateRowFile> late_rows_;
   std::optional<KeyFilters> key_filters_;
-  std::vector<std::unique_ptr<Scratch>> scratches_;  // They outlive the tasks.
+  std::vector<std::shared_ptr<Scratch>> scratches_;  // They outlive the tasks.
   std::vector<std::unique_ptr<Task>> tasks_;
   std::vector<Task*> by_id_;
 };
 
 EmbeddedJob::EmbeddedJob(JobPlan plan, const EmbeddedWorld& world, const RunOptions& options, const RunWatch& watch)
-    : plan_(std::move(plan)), world_(world), options_(options), watch_(watch), self_(world.start_number << 20) {}
+    : plan_(std::move(plan)), world_(world), options_(options), watch_(watch), self_(world.incarnation) {}
 
 EmbeddedJob::~EmbeddedJob() = default;
 
@@ -196,6 +204,7 @@ Status EmbeddedJob::start() {
     programs_.push_back(*std::move(program));
   }
   ScratchOptions scratch = scratch_options(plan_, options_, world_.directory);
+  if (is_serving()) scratch.script_description = description_of_script(&options_.job);
   if (is_serving())
     scratch.create_view_file = [this] {
       return describe_script(&options_.job, io::create_lmdb(options_.view_directory, self_.value));
@@ -215,6 +224,7 @@ Status EmbeddedJob::start() {
                          .sinks = &segments_[i]->connectors,
                          .connectors = &segments_[i]->connectors};
     task_world.retry = world_.retry;
+    task_world.circuit_reader = world_.circuit_reader;
     task_world.stream_in = i == 0 ? world_.stream_in : programs_[i - 1]->output();
     task_world.stream_out = i + 1 == plan_.segments.size() ? world_.stream_out : programs_[i]->input();
     segments_[i]->make_tasks(task_world, scratch, self_, world_.runner);
@@ -230,6 +240,18 @@ Status EmbeddedJob::start() {
   world_.runner->start(this, "control");
   for (auto& segment : segments_) segment->start();
   return Ok();
+}
+
+bool EmbeddedJob::release_states(KeptLayout* kept) {
+  if (!stopped_between_epochs_ || !failure_.ok()) return false;
+  const std::optional<TaskId> views = views_task(plan_.segments[0]);
+  if (views) segments_[0]->release_states(kept);
+  return views && kept->tasks.contains(*views);
+}
+
+void EmbeddedJob::wake_views() {
+  if (const std::optional<TaskId> views = views_task(plan_.segments[0]))
+    world_.runner->wake(&segments_[0]->task(*views));
 }
 
 io::Wake EmbeddedJob::step() {
@@ -258,7 +280,8 @@ io::Wake EmbeddedJob::step() {
     next_progress_ns_ = now + kProgressNs;
   }
   // The queue of the result is short, so a finite job would spend most of its time waiting for the next look at it.
-  const int64_t pause_ns = result_ && !options_.job.unbounded() ? kSignalNs / 25 : kSignalNs;
+  // The changes of a drained job wait until its tasks are seen to have settled.
+  const int64_t pause_ns = drained_ || (result_ && !options_.job.unbounded()) ? kSignalNs / 25 : kSignalNs;
   return {io::Wake::Kind::kAt, std::min(next_progress_ns_, now + pause_ns)};
 }
 
@@ -345,10 +368,11 @@ void EmbeddedJob::check_time() {
     watch_.warn(warning);
 }
 
-// A sink that keeps a backlog can settle without its server.
+// A drained source, and a sink that keeps a backlog, can settle without their servers.
 bool EmbeddedJob::has_blocking_outage() const {
   return std::ranges::any_of(outages_, [this](const auto& outage) {
-    return !keeps_backlog(segments_[outage.first.first]->graph().tasks[outage.first.second.value]);
+    const TaskSpec& task = segments_[outage.first.first]->graph().tasks[outage.first.second.value];
+    return !keeps_backlog(task) && !(task.kind == TaskKind::kSource && plan_.segments[0].sources.size() == 1);
   });
 }
 
@@ -415,7 +439,7 @@ void EmbeddedJob::show_tasks() const {
                .input_bytes = known_input_bytes(plan_.segments[0]),
                .output = output_,
                .is_last = stopping_,
-               .start_number = world_.start_number};
+               .start_number = self_.value};
   for (size_t i = 0; i < segments_.size(); ++i) {
     RunView::Segment segment{.graph = &segments_[i]->graph(), .finished = &segments_[i]->finished};
     for (const Segment::Counted& task : segments_[i]->counted()) segment.counters.push_back(&task.counters);
@@ -518,7 +542,6 @@ void EmbeddedJob::stop_all() {
     if (!failure_.ok() || end_ != RunEnd::kFinished) program->kill();
   }
   for (auto& segment : segments_) segment->stop();
-  if (world_.close_logs) world_.close_logs();
   if (result_) result_->close();
   if (failure_.ok()) failure_ = show_result();
 }

@@ -27,14 +27,15 @@ struct EmbeddedWorld {
   io::Children* children = nullptr;  // null if the job has no program
   io::Runner* runner = nullptr;
   LogStore* logs = nullptr;
-  bool is_replayable = true;         // The job has a state, so a later start may have to repeat its epochs.
-  std::function<void()> close_logs;  // tasks may still run: they append in vain
+  bool is_replayable = true;  // The job has a state, so a later start may have to repeat its epochs.
   io::File* stream_in = nullptr;
   io::File* stream_out = nullptr;
-  std::map<uint64_t, io::File*> devices = {};  // For the sinks that write to one, by SinkSpecPhysical::branch_id.
-  uint64_t start_number = 1;                   // rises with each start of a state
-  bool drains = false;                         // takes nothing in, and ends when all that it has begun has settled
-  bool line_by_line = false;                   // Whole-stream programs are told not to buffer.
+  std::map<uint64_t, io::File*> devices = {};       // For the sinks that write to one, by SinkSpecPhysical::branch_id.
+  Incarnation incarnation = Incarnation(1U << 20);  // Of all tasks. It rises with each start of a state.
+  KeptLayout* kept = nullptr;                       // The tasks take their states from it, if it has them.
+  CircuitReader* circuit_reader = nullptr;
+  bool drains = false;             // takes nothing in, and ends when all that it has begun has settled
+  bool line_by_line = false;       // Whole-stream programs are told not to buffer.
   bool signal_ends_input = false;  // Without a state: after a signal the programs finish what they were given.
   std::function<int()> signals;    // how many INT or TERM came so far
   // Set if the job may wait long between two writes to standard output. Returns true once nobody reads that.
@@ -59,6 +60,11 @@ class EmbeddedJob : public io::Loop, Incarnations {
   bool settled() const { return settled_; }  // after the join: it drained, and all that it had begun is in the output
   // Like settled(), but also true if a signal stopped the job.
   bool stopped_between_epochs() const { return stopped_between_epochs_; }
+  // After the join, it moves the states to *kept that a later layout can take. Returns false if the views have none.
+  bool release_states(KeptLayout* kept);
+  // After start(), any thread may wake the control loop, or the task of the views.
+  void wake() { world_.runner->wake(this); }
+  void wake_views();
   bool published() const { return published_; }  // All its files have their names.
   // Returns the last epoch that every sink has written, and the last one that the receivers of any task have got. Any
   // thread may call it after start().

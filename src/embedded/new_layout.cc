@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
+#include "embedded/linked_log.h"
 #include "engine/circuit/members.h"
 #include "engine/errors/added_quarantine.h"
 #include "engine/framed/operator_work.h"
@@ -16,7 +17,6 @@
 #include "engine/task/fold_work.h"
 #include "engine/task/spool.h"
 #include "engine/time/stage_time.h"
-#include "io/real/real.h"
 #include "lifecycle/fill.h"
 #include "lifecycle/kept_measures.h"
 
@@ -46,6 +46,19 @@ StatusOr<TaskHistory> history_of(TaskId in_journal, Incarnation writer, Journal*
   return log.ok() ? read_history(std::move(contents)) : log.status();
 }
 
+// It knows logs by their numbers in the journal.
+class LinkedLogs final : public LogStore {
+ public:
+  explicit LinkedLogs(Journal* journal) : journal_(journal) {}
+  StatusOr<std::unique_ptr<Log>> open(TaskId log, Incarnation writer, LogContents* contents,
+                                      std::function<void()> woken) override {
+    return open_linked_log(journal_, log, writer, contents, std::move(woken));
+  }
+
+ private:
+  Journal* const journal_;
+};
+
 class LayoutWriter {
  public:
   LayoutWriter(const LayoutMove& move, Journal* journal, Epoch last, uint32_t next)
@@ -54,7 +67,8 @@ class LayoutWriter {
         last_(last),
         old_logs_(journal, move.layout, move.before),
         new_logs_(journal, next, move.now),
-        circuits_(journal, reader(), [] {}) {}
+        linked_logs_(journal),
+        circuits_(&linked_logs_, reader(), [] {}) {}
 
   Status stage(const std::vector<TaskId>& before, const std::vector<TaskId>& now, uint32_t group) {
     const auto filled = std::ranges::find(move_.filled, group);
@@ -135,7 +149,7 @@ class LayoutWriter {
 
   StatusOr<std::vector<FormerTime>> load(const FormerStage& former, AggregateState* state) {
     FormerState former_state(
-        former, &journal_, reader(), [] {}, nullptr, &circuits_);
+        former, &linked_logs_, reader(), [] {}, nullptr, &circuits_);
     Status folded;
     do folded = former_state.fold_into(state);
     while (absl::IsUnavailable(folded));  // The journal's logs are open, so this only means that more is to be read.
@@ -179,6 +193,7 @@ class LayoutWriter {
   const Epoch last_;
   uint64_t readers_ = 0;
   LayoutLogs old_logs_, new_logs_;
+  LinkedLogs linked_logs_;
   CircuitLogs circuits_;
   std::map<TaskId, FormerStage> members_;  // Those of the circuits whose last operator has not come yet.
 };
@@ -204,28 +219,40 @@ TaskId LayoutLogs::in_journal(TaskId task) const {
   return task.value < sources_ ? task : TaskId(layout_ << kTaskBits | task.value);
 }
 
+StatusOr<std::unique_ptr<Log>> LayoutLogs::open(TaskId task, Incarnation writer, LogContents* contents,
+                                                std::function<void()> woken) {
+  return open_linked_log(&journal_, in_journal(task), writer, contents, std::move(woken));
+}
+
 Status LayoutLogs::forget_others(Incarnation writer) {
-  for (const TaskId task : journal_.tasks()) {
-    const bool is_of_task = (task.value & kAddedQuarantineLog) < tasks_ || is_added_quarantine_log(task);
-    if (task.value < sources_ || (is_of_layout(task, layout_) && is_of_task)) continue;
-    LogContents contents{.may_stay_on_disk = true};
-    RS_ASSIGN_OR_RETURN(log, journal_.open(task, writer, &contents, [] {}));
-    if (!contents.records.empty()) log->trim(contents.records.back().position + 1);
+  const std::vector<TaskId> logs = journal_.tasks();
+  std::set<TaskId> needed;
+  for (const TaskId log : logs) {
+    const bool is_of_task = (log.value & kAddedQuarantineLog) < tasks_ || is_added_quarantine_log(log);
+    if (log.value >= sources_ && !(is_of_layout(log, layout_) && is_of_task)) continue;
+    RS_ASSIGN_OR_RETURN(chain, chain_of_log(log, &journal_));
+    needed.insert(chain.begin(), broken(Variant::kLinkedLogForgotten) ? chain.begin() + 1 : chain.end());
+  }
+  for (const TaskId task : logs) {
+    if (needed.contains(task)) continue;
+    LogContents unread{.skips_records = true};
+    RS_ASSIGN_OR_RETURN(log, journal_.open(task, writer, &unread, [] {}));
+    log->trim(journal_.row_of(task).end);
   }
   return Ok();
 }
 
-namespace {
 // A change that was cut off may have left logs under the next numbers. They are deleted when the job runs again.
-StatusOr<uint32_t> next_free_layout(const LayoutMove& move, const Journal& journal) {
+StatusOr<uint32_t> next_free_layout(uint32_t after, const Graph& before, const Journal& journal) {
   std::vector<TaskId> logs = journal.tasks();
-  std::erase_if(logs, [&move](TaskId log) { return log.value < move.before.sources.size(); });
-  for (uint32_t next = move.layout + 1; next < move.layout + (1U << kLayoutBits); ++next)
+  std::erase_if(logs, [&before](TaskId log) { return log.value < before.sources.size(); });
+  for (uint32_t next = after + 1; next < after + (1U << kLayoutBits); ++next)
     if (std::ranges::none_of(logs, [next](TaskId log) { return is_of_layout(log, next); })) return next;
   return make_error(ErrorId::kJobChanged, "too many changes of this state have been interrupted",
                     {{"next", "run its current job once, and then repeat the change"}});
 }
 
+namespace {
 Status run_fill(const LayoutMove& move, Journal* journal) {
   LayoutLogs logs(journal, move.layout, move.before);
   const TaskId first_log(static_cast<uint32_t>(move.before.tasks.size()));
@@ -241,33 +268,26 @@ Status run_fill(const LayoutMove& move, Journal* journal) {
 }
 }  // namespace
 
-StatusOr<uint32_t> move_to_next_layout(LayoutMove move, const std::string& state, io::Directory* directory) {
-  const std::unique_ptr<io::Clock> clock = io::real_clock();
-  const std::unique_ptr<io::Random> random = io::real_random();
-  const std::unique_ptr<io::Runner> runner = io::thread_runner(*clock);
-  RS_ASSIGN_OR_RETURN(journal, Journal::recover({directory, random.get(), runner.get(), state}));
-  runner->start(journal.get(), "journal");
-  move.writer = Incarnation(journal->start_number() << 20);
-  StatusOr<uint32_t> next = write_next_layout(move, journal.get());
-  journal->close();
-  runner->join();
-  return next.ok() && !journal->status().ok() ? journal->status() : next;
-}
-
 StatusOr<uint32_t> write_next_layout(LayoutMove move, Journal* journal) {
   if (!move.filled.empty()) {
     RS_RETURN_IF_ERROR(run_fill(move, journal));
     failpoint("layout.filled");
     move.writer = Incarnation(move.writer.value + 1);
   }
-  RS_ASSIGN_OR_RETURN(next, next_free_layout(move, *journal));
+  RS_ASSIGN_OR_RETURN(next, next_free_layout(std::max(move.layout, move.last_tried), move.before, *journal));
+  RS_RETURN_IF_ERROR(write_other_logs(move, next, journal));
+  return next;
+}
+
+Status write_other_logs(const LayoutMove& move, uint32_t next, Journal* journal) {
   RS_CHECK(move.before.sources == move.now.sources, "the sources keep their logs");
   RS_ASSIGN_OR_RETURN(pacer, history_of(move.before.sources[0], move.writer, journal));
-  if (pacer.sources.empty()) return next;  // nothing was committed yet
+  if (pacer.sources.empty()) return Ok();  // nothing was committed yet
   const auto before = task_groups(move.before), now = task_groups(move.now);
   RS_CHECK(move.origins.size() == now.size(), "each group was compared");
   LayoutWriter writer(move, journal, pacer.sources.back().record.epoch, next);
   for (uint32_t group = 0; group < now.size(); ++group) {
+    if (move.written_groups.contains(group)) continue;
     const std::optional<uint32_t> origin = move.origins[group];
     const TaskKind kind = move.now.tasks[now[group][0].value].kind;
     const bool has_state = kind == TaskKind::kDurable || keeps_backlog(move.now.tasks[now[group][0].value]);
@@ -276,6 +296,6 @@ StatusOr<uint32_t> write_next_layout(LayoutMove move, Journal* journal) {
     if (has_state || kind != TaskKind::kSink || !has_own_log(move.now, now[group][0])) continue;
     RS_RETURN_IF_ERROR(writer.sink(origin ? std::optional(before[*origin][0]) : std::nullopt, now[group][0]));
   }
-  return next;
+  return Ok();
 }
 }  // namespace rs

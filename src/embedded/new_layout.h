@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "embedded/journal/journal.h"
@@ -21,11 +22,9 @@ class LayoutLogs final : public LogStore {
   // Layout 0 is that of the first start. `journal` must outlive this.
   LayoutLogs(Journal* journal, uint32_t layout, const Graph& graph);
   StatusOr<std::unique_ptr<Log>> open(TaskId task, Incarnation writer, LogContents* contents,
-                                      std::function<void()> woken) override {
-    return journal_.open(in_journal(task), writer, contents, std::move(woken));
-  }
+                                      std::function<void()> woken) override;
   TaskId in_journal(TaskId task) const;
-  // Logs of other layouts, and those of a fill that was given up, take no room any more.
+  // Trims the logs of a fill that was given up, and those of other layouts unless one of this layout links to them.
   Status forget_others(Incarnation writer);
 
  private:
@@ -46,11 +45,15 @@ struct LayoutMove {
   std::vector<uint32_t> filled = {};               // JobChange::filled
   std::function<bool()> is_cancelled = nullptr;    // It is asked during the fill.
   std::function<void(const std::string&)> warn = nullptr;  // See FillSetup.
+  uint32_t last_tried = 0;                                 // The next layout gets a higher number than this one too.
+  std::set<uint32_t> written_groups = {};                  // Those of `now` that have their logs already.
 };
 // Does the fill, writes the logs of the next layout, and returns its number. All of the job must have settled
 // (TaskCounters::settled). Nothing of the present layout changes: the caller records the new one once the journal is
 // durable.
 StatusOr<uint32_t> write_next_layout(LayoutMove move, Journal* journal);
-// Opens the journal of a state, does the above, and waits until that is durable. It sets `writer`.
-StatusOr<uint32_t> move_to_next_layout(LayoutMove move, const std::string& state, io::Directory* directory);
+
+// These are the parts of that for a LiveUpdate, which does the fill itself.
+StatusOr<uint32_t> next_free_layout(uint32_t after, const Graph& before, const Journal& journal);
+Status write_other_logs(const LayoutMove& move, uint32_t next, Journal* journal);
 }  // namespace rs

@@ -12,16 +12,17 @@
 #include "embedded/cluster_ends.h"
 #include "embedded/cluster_queue.h"
 #include "embedded/embedded.h"
-#include "embedded/journal/journal.h"
+#include "embedded/held_state.h"
 #include "embedded/journal/null_log.h"
 #include "embedded/late_row_file.h"
-#include "embedded/new_layout.h"
+#include "embedded/live_update.h"
 #include "embedded/own_output.h"
 #include "embedded/pinned_tables.h"
 #include "embedded/run_advice.h"
 #include "embedded/run_inputs.h"
 #include "embedded/run_options.h"
 #include "embedded/run_outputs.h"
+#include "embedded/run_plan.h"
 #include "embedded/run_programs.h"
 #include "embedded/run_quarantines.h"
 #include "embedded/run_sinks.h"
@@ -60,7 +61,8 @@ class EmbeddedRun {
         watch_(watch),
         clock_(io::real_clock()),
         random_(io::real_random()),
-        directory_(io::real_directory()),
+        held_(options.held_state != nullptr ? *options.held_state : own_state_),
+        directory_(held_.directory()),
         stdout_(io::std_out()),
         site_(options_, directory_.get()),
         cluster_(options_, watch, clock_.get(), random_.get()),
@@ -103,7 +105,7 @@ class EmbeddedRun {
       RS_RETURN_IF_ERROR(keep_earlier_quarantines(quarantines_, watch_, directory_.get()));
     if (resumed_) RS_RETURN_IF_ERROR(adds_quarantine_ ? record_quarantine() : record_line_limit());
     if (resumed_ && !next_) RS_RETURN_IF_ERROR(record_reworded_query());
-    if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
+    if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_, directory_.get()));
     if (state_) RS_RETURN_IF_ERROR(begin_ledgers(false));
     if (next_) {
       const Graph before = plan_.segments[0];
@@ -114,7 +116,7 @@ class EmbeddedRun {
       if (report.ok() && report->end == RunEnd::kFinished) close_writers(true);
       if (!report.ok() || !settled_) return report;
       RS_RETURN_IF_ERROR(change_layout(before, *report));
-      RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
+      RS_RETURN_IF_ERROR(note_output(record_, state_, directory_.get()));
       RS_RETURN_IF_ERROR(begin_ledgers(false));
     }
     StatusOr<RunReport> report = execute();
@@ -129,22 +131,7 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(plan_as_new());
     if (options_.only_connects) RS_RETURN_IF_ERROR(cluster_.resolve_sources(&record_));
     if (options_.only_connects) RS_RETURN_IF_ERROR(cluster_.check_external(site_.job));
-    Plan plan{.source = inputs_.description(0),
-              .sink = describe_sink(site_.job, 0),
-              .source_tasks = plan_.source_tasks,
-              .stages = plan_.stages};
-    plan.delivery = options_.state              ? absl::StrCat("exactly once, state in ", *options_.state)
-                    : site_.last_file().empty() ? "as in a pipe: output already written remains if the job fails"
-                                                : "all or nothing";
-    if (options_.state && site_.job.sends_requests()) plan.delivery = "at least once, state in " + *options_.state;
-    const auto table_text = [](const SourceSpec& source) { return source.table ? source.table->description : ""; };
-    plan.table = table_text(site_.job.source);
-    for (size_t input = 1; input < site_.job.inputs(); ++input)
-      plan.joined.push_back({inputs_.description(input), table_text(site_.job.source_of(input))});
-    plan.late_rows = plan_.late_rows;
-    plan.branches = describe_branches(site_.job);
-    plan.source_outputs = plan_.source_outputs;
-    return plan;
+    return plan_for_people(options_, site_, inputs_, plan_);
   }
 
   // It takes no lock and writes nothing, so the job may be running.
@@ -163,6 +150,17 @@ class EmbeddedRun {
       report.changes.push_back(reading_line(
           count_kept_rows(options_, plan_.segments[0], record_.layout, change.read_groups, directory_.get())));
     return report;
+  }
+
+  Status begin_fill() {
+    if (!next_) return Ok();
+    return held_.begin_update({plan_.segments[0], next_->plan.segments[0], next_->change.groups, next_->change.filled},
+                              scratch_options(next_->plan, options_, directory_.get()));
+  }
+
+  Status explain_fill(const Status& failure) {
+    is_filling_ = site_.look().ok();
+    return explain(failure);
   }
 
   Status explain(const Status& failure) const {
@@ -235,8 +233,8 @@ class EmbeddedRun {
     if (options_.fresh) RS_RETURN_IF_ERROR(cluster_.resolve_sources(&record_));
     if (options_.fresh) RS_RETURN_IF_ERROR(cluster_.check_external(site_.job));
     const bool folder_existed = directory_->stat(*options_.state).ok();
-    RS_ASSIGN_OR_RETURN(state, StateFolder::lock(*options_.state, random_->next(), directory_.get()));
-    state_ = std::move(state);
+    RS_ASSIGN_OR_RETURN(state, held_.lock(*options_.state, random_->next()));
+    state_ = state;
     const Status status = resume_or_record_job();
     if (!status.ok() && !holds_job(state_->path(), directory_.get())) {
       state_->remove_lock().IgnoreError();
@@ -247,9 +245,9 @@ class EmbeddedRun {
 
   Status resume_or_record_job() {
     RS_RETURN_IF_ERROR(outputs_.lock());
-    if (options_.fresh) RS_RETURN_IF_ERROR(outputs_.give_up(state_.get()));
+    if (options_.fresh) RS_RETURN_IF_ERROR(outputs_.give_up(state_));
     RS_ASSIGN_OR_RETURN(record, state_->job());
-    if (!record) RS_RETURN_IF_ERROR(outputs_.discard(state_.get()));
+    if (!record) RS_RETURN_IF_ERROR(outputs_.discard(state_));
     if (record) return continue_record(*std::move(record));
     if (options_.snapshot) RS_RETURN_IF_ERROR(take_rules_of_snapshot());
     RS_RETURN_IF_ERROR(site_.unread_table);
@@ -263,7 +261,7 @@ class EmbeddedRun {
     inherit_query(definition_in(record_).value_or(JobSpec()), &site_.job);
     if (!options_.update)
       RS_RETURN_IF_ERROR(use_pinned_tables(recorded, state_->path(), directory_.get(), watch_.warn, &site_.job));
-    if (state_) RS_RETURN_IF_ERROR(check_continues_state(options_, state_.get(), directory_.get()));
+    if (state_) RS_RETURN_IF_ERROR(check_continues_state(options_, state_, directory_.get()));
     const JobIdentity now = fix_job(&recorded);
     if (options_.update) RS_RETURN_IF_ERROR(inputs_.respell(now, &recorded));
     recorded_ = std::move(recorded);
@@ -555,13 +553,14 @@ class EmbeddedRun {
     move.is_cancelled = [this] { return signals() > 0; };
     move.warn = [this](const std::string& text) { add_warning(text, watch_, &next_.value().change); };
     is_filling_ = true;
-    RS_ASSIGN_OR_RETURN(next, move_to_next_layout(std::move(move), state_->path(), directory_.get()));
+    RS_ASSIGN_OR_RETURN(next, held_.write_next_layout(std::move(move)));
     is_filling_ = false;
     record_.layout = next;
     record_.sources = static_cast<uint32_t>(before.sources.size());
     failpoint("layout.written");
     const std::vector<StateSink> removed = sinks_.record_plan(next_->plan.segments[0]);
     RS_RETURN_IF_ERROR(record_next_job());
+    held_.note_next_layout(next);
     failpoint("layout.recorded");
     for (const StateSink& sink : removed) {
       if (!sink.path.empty()) remove_unpublished(sink.path, record_.job_id, directory_.get());
@@ -667,15 +666,14 @@ class EmbeddedRun {
     tune_allocator(options_);
     std::unique_ptr<io::Runner> runner = io::thread_runner(*clock_);
     NullLogStore nothing;
-    std::unique_ptr<Journal> journal;
-    std::unique_ptr<LayoutLogs> logs;
     EmbeddedWorld world{.clock = clock_.get(),
                         .directory = directory_.get(),
                         .children = children ? children.get() : options_.children,
                         .runner = runner.get(),
                         .logs = &nothing,
                         .signals = [this] { return signals(); }};
-    world.is_replayable = static_cast<bool>(state_);
+    world.is_replayable = state_ != nullptr;
+    world.drains = draining_;
     world.stream_in = inputs_.standard_input();
     world.stream_out = stdout_.get();
     world.job = &site_.job;
@@ -696,33 +694,17 @@ class EmbeddedRun {
     plan_.segments[0] = in_slot_order(std::move(plan_.segments[0]));
     const StatusOr<ClusterEnds::Clients> cluster = cluster_.connect_job(plan_, record_, &world);
     RS_RETURN_IF_ERROR(cluster.status());
-    if (state_) {
-      RS_RETURN_IF_ERROR(state_->clear_mark(StateMark::kSettled));
-      JournalDeps deps{directory_.get(), random_.get(), runner.get(), state_->path()};
-      RS_ASSIGN_OR_RETURN(opened, Journal::recover(deps));
-      journal = std::move(opened);
-      logs = std::make_unique<LayoutLogs>(journal.get(), record_.layout, plan_.segments[0]);
-      world.logs = logs.get();
-      world.start_number = journal->start_number();
-      world.drains = draining_;
-      world.close_logs = [&journal] { journal->close(); };
-      runner->start(journal.get(), "journal");
-      if (Status status = logs->forget_others(Incarnation(world.start_number << 20)); !status.ok()) {
-        journal->close();
-        runner->join();
-        return status;
-      }
-    }
+    if (state_) RS_RETURN_IF_ERROR(state_->clear_mark(StateMark::kSettled));
+    if (state_) RS_RETURN_IF_ERROR(held_.prepare_job(record_.layout, plan_.segments[0], &world));
 
     EmbeddedJob job(std::move(plan_), world, options_, watch_);
-    if (Status status = job.start(); !status.ok()) {
-      if (journal) journal->close();
-      runner->join();
-      return status;
-    }
+    held_.attach(&job);
+    const Status started = job.start();
     runner->join();
+    const bool is_durable = state_ && held_.end_job(&job).ok();
+    RS_RETURN_IF_ERROR(started);
     settled_ = job.settled();
-    const bool stopped_between_epochs = state_ && job.stopped_between_epochs() && !draining_ && journal->status().ok();
+    const bool stopped_between_epochs = is_durable && job.stopped_between_epochs() && !draining_;
     if (stopped_between_epochs) state_->set_mark(StateMark::kSettled).IgnoreError();
     return end(job);
   }
@@ -743,7 +725,9 @@ class EmbeddedRun {
   const RunWatch& watch_;
   std::unique_ptr<io::Clock> clock_;
   std::unique_ptr<io::Random> random_;
-  std::unique_ptr<io::Directory> directory_;
+  HeldState own_state_{false};
+  HeldState& held_;
+  std::shared_ptr<io::Directory> directory_;
   std::unique_ptr<io::File> stdout_;
   RunSite site_;
   ClusterEnds cluster_;
@@ -766,7 +750,7 @@ class EmbeddedRun {
   std::string sort_folder_;
   std::vector<std::string> quarantines_;
   bool has_weights_ = false;
-  std::unique_ptr<StateFolder> state_;
+  StateFolder* state_ = nullptr;
   RunOutputs outputs_;
   std::optional<FinishedRecord> finished_;
   JobPlan plan_;
@@ -795,5 +779,19 @@ StatusOr<Plan> describe_plan(const RunOptions& options) {
 StatusOr<UpdateReport> describe_update(const RunOptions& options, bool counts_rows) {
   RS_ASSIGN_OR_RETURN(record, read_job_record(options.state.value(), io::real_directory().get()));
   return record ? EmbeddedRun(options, {}).describe_update(*record, counts_rows) : UpdateReport();
+}
+
+StatusOr<UpdateReport> begin_update(const RunOptions& options) {
+  RS_ASSIGN_OR_RETURN(record, read_job_record(options.state.value(), io::real_directory().get()));
+  const RunWatch nobody;
+  EmbeddedRun run(options, nobody);
+  RS_ASSIGN_OR_RETURN(report, record ? run.describe_update(*record, false) : UpdateReport());
+  RS_RETURN_IF_ERROR(run.begin_fill());
+  return std::move(report);
+}
+
+StatusOr<bool> is_ready_for_update(const RunOptions& options) {
+  const StatusOr<bool> is_ready = options.held_state->is_ready_for_update();
+  return is_ready.ok() ? is_ready : EmbeddedRun(options, {}).explain_fill(is_ready.status());
 }
 }  // namespace rs

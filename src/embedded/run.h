@@ -25,6 +25,7 @@ using ClusterCall =
     std::function<StatusOr<storage::Reply>(const storage::Request&, const std::function<bool()>& cancelled)>;
 using ConnectCluster = std::function<StatusOr<ClusterCall>()>;
 
+class HeldState;
 struct RunView;
 struct RunSnapshot;
 
@@ -66,6 +67,7 @@ struct RunOptions {
   bool accepts_loss = false;        // It may lose the history of views and sinks that it does not name.
   FormerNames former_names = {};
   io::Children* children = nullptr;  // If it is set, it starts the programs, because the process has other threads.
+  HeldState* held_state = nullptr;   // If it is set, it outlasts this run, and `children` must be set too.
 };
 
 // What an update does.
@@ -159,5 +161,8 @@ struct Plan {
 StatusOr<Plan> describe_plan(const RunOptions& options);
 // Counting the rows that the update will read takes as long as recovering them.
 StatusOr<UpdateReport> describe_update(const RunOptions& options, bool counts_rows);
+// The job runs in this process with the same HeldState. This describes its update, and begins the fill beside it.
+StatusOr<UpdateReport> begin_update(const RunOptions& options);
+StatusOr<bool> is_ready_for_update(const RunOptions& options);  // The job should then stop. An error is the fill's.
 bool has_caught_signal();  // True if a signal has asked a run of this process to stop.
 }  // namespace rs

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "codecs/packed_file.h"
 #include "connectors/file/input_digest.h"
+#include "embedded/journal/open_journal.h"
 #include "embedded/new_layout.h"
 #include "embedded/pinned_tables.h"
 #include "engine/task/packed_output.h"
@@ -130,14 +131,13 @@ StatusOr<uint32_t> write_restored_logs(const SnapshotStart& start, const std::st
     if (packing != Packing::kNone && directory->stat(task.sink->path).value_or(io::FileStat()).size > 0)
       RS_RETURN_IF_ERROR(check_ends_with_member(task.sink->path, packing, directory));
   }
-  const std::unique_ptr<io::Clock> clock = io::real_clock();
-  const std::unique_ptr<io::Random> random = io::real_random();
-  const std::unique_ptr<io::Runner> runner = io::thread_runner(*clock);
-  RS_ASSIGN_OR_RETURN(journal, Journal::recover({directory, random.get(), runner.get(), folder}));
-  runner->start(journal.get(), "journal");
-  const Incarnation writer(journal->start_number() << 20);
+  RS_ASSIGN_OR_RETURN(journal, OpenJournal::open(folder, directory));
+  RS_ASSIGN_OR_RETURN(writer, journal->get()->take_incarnations());
   Scratch scratch(start.scratch);
   LayoutMove move{start.snapshot.job.graph, start.graph, start.origins, 0, Incarnation(writer.value + 1), {}, &scratch};
+  // The id of a new view follows from its layout, and a linked log keeps the rows of dropped views. The layouts of this
+  // job therefore begin at a random multiple of 4,096, far from those of the job that has made the snapshot.
+  if (views_task(start.graph)) move.last_tried = static_cast<uint32_t>(start.graph.job_id >> 45 | 1) << 12;
   move.filled = joins_to_fill(move.before, move.now, start.origins);
   for (const TaskSpec& task : start.graph.tasks) {
     if (!task.sink || task.sink->refused ||
@@ -146,11 +146,9 @@ StatusOr<uint32_t> write_restored_logs(const SnapshotStart& start, const std::st
     const io::FileStat output = directory->stat(task.sink->path).value_or(io::FileStat());
     if (output.type == io::FileStat::Type::kRegular) move.sink_offsets[task.sink->branch_id] = output.size;
   }
-  const Status copied = copy_logs(start.snapshot, writer, journal.get());
-  const StatusOr<uint32_t> layout = copied.ok() ? write_next_layout(move, journal.get()) : copied;
-  journal->close();
-  runner->join();
-  RS_RETURN_IF_ERROR(journal->status());
+  const Status copied = copy_logs(start.snapshot, writer, journal->get());
+  const StatusOr<uint32_t> layout = copied.ok() ? write_next_layout(move, journal->get()) : copied;
+  RS_RETURN_IF_ERROR(journal->close());
   return layout;
 }
 
@@ -160,16 +158,10 @@ Status with_state_logs(const std::string& folder, uint32_t layout, const Graph& 
                        const std::function<Status(LogStore*, Incarnation)>& use) {
   RS_CHECK(!graph.tasks.empty(), "a state has a plan");
   const std::unique_ptr<io::Directory> directory = io::real_directory();
-  const std::unique_ptr<io::Clock> clock = io::real_clock();
-  const std::unique_ptr<io::Random> random = io::real_random();
-  const std::unique_ptr<io::Runner> runner = io::thread_runner(*clock);
-  RS_ASSIGN_OR_RETURN(journal, Journal::recover({directory.get(), random.get(), runner.get(), folder}));
-  runner->start(journal.get(), "journal");
-  LayoutLogs logs(journal.get(), layout, graph);
-  Status used = use(&logs, Incarnation(journal->start_number() << 20));
-  journal->close();
-  runner->join();
-  return used;
+  RS_ASSIGN_OR_RETURN(journal, OpenJournal::open(folder, directory.get()));
+  RS_ASSIGN_OR_RETURN(reader, journal->get()->take_incarnations());
+  LayoutLogs logs(journal->get(), layout, graph);
+  return use(&logs, reader);
 }
 
 Status create_restored_file(const std::string& path, std::string_view bytes, bool executable) {

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
+#include <utility>
 #include <vector>
 
 #include "embedded/journal/segment_reader.h"
+#include "embedded/linked_log.h"
 #include "embedded/new_layout.h"
 
 namespace rs {
@@ -69,14 +72,19 @@ std::optional<TaskHistory> peek_at_task(const std::string& folder, std::optional
   for (const std::string& name : *names) {
     if (const auto number = journal::segment_number(name)) add_segment(folder, *number, directory, &tasks);
   }
-  std::erase_if(tasks, [log](const auto& task) {
-    return is_added_quarantine_log(task.first) || (log && task.first.value != *log);
+  std::erase_if(tasks, [&log](const auto& task) {
+    const auto& [by_position, before] = task.second;  // The log of a fill that was given up has been trimmed whole.
+    return is_added_quarantine_log(task.first) ||
+           (!log && before > 0 && by_position.lower_bound(before) == by_position.end());
   });
-  if (tasks.empty()) return std::nullopt;
+  if (tasks.empty() || (log && !tasks.contains(TaskId(*log)))) return std::nullopt;
   LogContents sink;  // planned last
-  auto& [by_position, before] = tasks.rbegin()->second;
-  for (auto& [position, record] : by_position) {
-    if (position >= before) sink.records.push_back(std::move(record));
+  for (std::optional<TaskId> next = log ? TaskId(*log) : tasks.rbegin()->first; next;) {
+    auto [by_position, before] = std::exchange(tasks[*next], {});
+    by_position.erase(by_position.begin(), by_position.lower_bound(before));
+    next = by_position.empty() ? std::nullopt : predecessor_in(by_position.begin()->second.bytes);
+    if (next) by_position.erase(by_position.begin());
+    sink.records.insert_range(sink.records.begin(), by_position | std::views::values | std::views::as_rvalue);
   }
   StatusOr<TaskHistory> history = read_history(std::move(sink));
   if (!history.ok()) return std::nullopt;

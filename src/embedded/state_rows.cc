@@ -11,6 +11,7 @@
 namespace rs {
 namespace {
 StatusOr<std::string> entries_of_member(TaskId member, std::string_view bytes) {
+  if (bytes.empty()) return "";
   RS_ASSIGN_OR_RETURN(payload, decode_member_payload(bytes));
   return std::string(payload.member == member ? payload.entries : "");
 }

@@ -267,6 +267,14 @@ struct JoinedInput {
   LogFinder find_logs = {};
 };
 
+// It tells the inputs apart that have had one slot (engine/source/input_slots.h).
+struct SlotUse {
+  uint32_t generation = 0;  // It grows whenever a new input gets the slot.
+  // The input's place among those that share a replication slot. Without a SlotUse, they are in the order of their
+  // slots.
+  uint32_t place = 0;
+};
+
 struct Graph {
   uint64_t job_id = 0;  // It names temporary files, and identifies the history of views. A state keeps it.
   std::vector<TaskSpec> tasks;
@@ -303,8 +311,9 @@ struct Graph {
   // In such a job: for each view and sink, a bit for each input that it reads. The job fails when each of them reads a
   // table that has stopped. It is empty in a job that began without results, which never fails for that reason.
   std::vector<uint64_t> result_inputs = {};
-  uint64_t backlog_bytes = 0;      // The limit of each backlog (`--backlog`). Zero: the default.
-  bool discards_backlogs = false;  // The update that leads to this plan may remove sinks whose rows are waiting.
+  uint64_t backlog_bytes = 0;           // The limit of each backlog (`--backlog`). Zero: the default.
+  bool discards_backlogs = false;       // The update that leads to this plan may remove sinks whose rows are waiting.
+  std::vector<SlotUse> slot_uses = {};  // One for each of the kMaxInputs slots, or none until one has been reused.
 
   // A graph lacks the other two flags of JobRevision, whose rules only the planner reads.
   const Rules& rules() const { return rules_of({.number = revision, .former_text_rules = former_text_rules}); }

@@ -5,7 +5,6 @@
 
 #include "base/rules.h"
 #include "engine/circuit/members.h"
-#include "engine/source/input_slots.h"
 
 namespace rs {
 namespace {
@@ -54,13 +53,14 @@ bool is_sound(const Graph& graph) {
   if (graph.sources.empty() || graph.window_epochs == 0 || graph.credit_bytes == 0) return false;
   if (graph.inputs() > kMaxInputs) return false;
   const size_t slots = graph.inputs() + graph.dropped_inputs.size();
-  const std::span<const uint32_t> listed = slots_of_inputs(graph);
-  const std::set<uint32_t> used(listed.begin(), listed.end());
+  const std::set<uint32_t> used(graph.input_slots.begin(), graph.input_slots.end());
   if (graph.input_slots.empty() ? !graph.dropped_inputs.empty()
-                                : slots > kMaxInputs || listed.size() != graph.inputs() ||
+                                : slots > kMaxInputs || graph.input_slots.size() != graph.inputs() ||
                                       used.size() != graph.inputs() || *used.rbegin() >= slots)
     return false;
-  if (std::ranges::any_of(slot_uses(graph), [slots](SlotUse use) { return slots < kMaxInputs || use.place >= slots; }))
+  const auto is_beyond = [slots](SlotUse use) { return use.place >= slots; };
+  if (!graph.slot_uses.empty() &&
+      (slots != kMaxInputs || graph.slot_uses.size() != slots || std::ranges::any_of(graph.slot_uses, is_beyond)))
     return false;
   const size_t groups = group_starts(graph).size();
   if (std::ranges::any_of(graph.stage_groups, [groups](uint32_t group) { return group >= groups; })) return false;

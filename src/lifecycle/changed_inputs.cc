@@ -16,7 +16,7 @@ Status assign_slots(const Graph& before, const InputOrigins& inputs, const std::
   uint32_t next = slot_count(before);
   for (const std::optional<uint32_t> old : inputs)
     slots.push_back(old && !replayed.contains(slot_of_input(before, *old)) ? slot_of_input(before, *old) : next++);
-  RS_ASSIGN_OR_RETURN(uses, next > kMaxInputs ? reuse_slots(before, *after, &slots) : slot_uses(before));
+  RS_ASSIGN_OR_RETURN(uses, next > kMaxInputs ? reuse_slots(before, *after, &slots) : before.slot_uses);
   const Graph ordered = in_slot_order(before);
   after->dropped_inputs.clear();
   for (uint32_t slot = 0; slot < slot_count(before); ++slot)
@@ -24,7 +24,7 @@ Status assign_slots(const Graph& before, const InputOrigins& inputs, const std::
   if (after->dropped_inputs.empty() && std::ranges::is_sorted(slots) && next == slot_count(before) &&
       before.input_slots.empty())
     slots.clear();
-  set_slot_uses(uses, after);
+  after->slot_uses = std::move(uses);
   if (next > slot_count(before) && after->sources.size() > 1)
     return update_refused("a job in which several tasks read the input can neither gain an input nor replay one");
   return Ok();

@@ -12,15 +12,16 @@
 #include "engine/task/backlog.h"
 #include "engine/task/fold_work.h"
 #include "engine/task/line_limit.h"
-#include "lifecycle/backfill.h"
 #include "lifecycle/backlogs.h"
 #include "lifecycle/carried_totals.h"
 #include "lifecycle/failed_lines.h"
-#include "lifecycle/fill_route.h"
+#include "lifecycle/fill_node.h"
 #include "lifecycle/fingerprint.h"
 #include "lifecycle/kept_measures.h"
+#include "lifecycle/next_circuit.h"
 #include "lifecycle/past_rows.h"
 #include "lifecycle/served_fill.h"
+#include "lifecycle/view_fill.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/ends/views/views.h"
 #include "operators/weighted/join_paths.h"
@@ -38,41 +39,6 @@ constexpr char kStoppedAdvice[] = "drop the views and sinks that report this err
 
 // A step returns true when it is done. It fails with kUnavailable while it waits for a log.
 using FillStep = std::function<StatusOr<bool>()>;
-
-}  // namespace
-
-// The work for one group of one of the two plans.
-class FillNode final : public Emitter {
- public:
-  FillNode(const TaskSpec& spec, Scratch* scratch)
-      : task(spec), chain(std::span<const OperatorSpecPtr>(), this), scratch_(scratch) {}
-
-  Status emit(const Batch& batch) override {
-    for (const Run& run : batch.runs) RS_RETURN_IF_ERROR(send(batch.text.substr(run.begin, run.end - run.begin)));
-    return Ok();
-  }
-  Status send(std::string_view lines) {
-    for (FillRoute& route : routes) RS_RETURN_IF_ERROR(route.add(lines));
-    return Ok();
-  }
-  void finish_routes(const RowErrors& errors) {
-    for (FillRoute& route : routes) route.finish(broken(Variant::kFillOmitsErrors) ? RowErrors() : errors);
-  }
-  std::unique_ptr<StatefulOperator> make_work() { return make_fold_work(task, &chain, scratch_); }
-
-  const TaskSpec& task;
-  Chain chain;
-  PastRows::Way way = PastRows::Way::kComputed;
-  FillInput input;
-  std::deque<FillRoute> routes;
-  std::unique_ptr<StatefulOperator> work;
-  std::optional<uint32_t> replaces;  // The old converter or gate whose state it begins with.
-
- private:
-  Scratch* const scratch_;
-};
-
-namespace {
 
 RowErrors* errors_of(AggregateState* state) {
   if (auto* const kept = dynamic_cast<KeptErrors*>(state)) return &kept->errors();
@@ -120,12 +86,17 @@ class Fill::Steps {
         circuits_(setup_.logs, setup_.writer, setup_.woken, &spool_),
         old_(setup_.before),
         new_(setup_, old_),
-        awaits_input_(!new_slots(setup_.before, setup_.after).empty() || begins_backfill(setup_.before, setup_.after)) {
-    steps_.emplace_back([this] { return read_last_epoch(); });
+        next_(setup_.next_circuit) {
+    steps_.emplace_back([this] { return next_ != nullptr ? begin_round() : read_last_epoch(); });
+    if (next_ != nullptr) add_first_steps();
   }
 
   StatusOr<io::Wake::Kind> step() {
-    if (steps_.empty()) return io::Wake::Kind::kDone;
+    if (steps_.empty() && (next_ == nullptr || has_last_steps_)) return io::Wake::Kind::kDone;
+    if (steps_.empty()) {
+      is_last_round_ ? add_last_steps() : add_round_steps();
+      return io::Wake::Kind::kAgain;
+    }
     const StatusOr<bool> is_done = steps_.front()();
     if (absl::IsUnavailable(is_done.status())) return io::Wake::Kind::kIdle;
     RS_RETURN_IF_ERROR(is_done.status());
@@ -134,6 +105,10 @@ class Fill::Steps {
   }
 
   uint64_t rows_read() const { return rows_read_ + served_.keys(); }
+  const std::deque<MemberRead>& reads() const { return reads_; }
+  bool can_run_beside() const { return can_run_beside_; }
+  bool awaits_changes() const { return awaits_changes_; }
+  void end() { has_drained_ = true; }
 
  private:
   struct OpenLog {
@@ -157,9 +132,17 @@ class Fill::Steps {
     RS_RETURN_IF_ERROR(open(setup_.before.sources[0], &pacer_));
     RS_ASSIGN_OR_RETURN(history, read_history(std::move(pacer_.contents)));
     if (history.sources.empty()) return true;
-    const SourceRecord& last = history.sources.back().record;
-    epoch_ = {.epoch = last.epoch, .time_ns = last.time_ns, .is_filling = true};
-    epoch_.progress.epoch_micros = epoch_.time_ns / 1000;
+    set_epoch(history.sources.back().record.epoch, history.sources.back().record.time_ns);
+    add_first_steps();
+    return true;
+  }
+
+  void set_epoch(Epoch epoch, int64_t time_ns) {
+    epoch_ = {.epoch = epoch, .time_ns = time_ns, .is_filling = true};
+    epoch_.progress.epoch_micros = time_ns / 1000;
+  }
+
+  void add_first_steps() {
     for (const uint32_t group : setup_.filled)
       group == kBacklogCheck ? add_backlog_checks()
       : is_kept_join(group)  ? connect_kept_join(group)
@@ -167,10 +150,79 @@ class Fill::Steps {
     for (FillSide* const side : {&old_, &new_})
       for (auto& [group, node] : side->nodes) add_steps(side, group, &node);
     for (auto& [group, node] : kept_joins_) add_storing_steps(log_of(group), &node);
+  }
+
+  StatusOr<bool> begin_round() {
+    std::optional<CircuitChanges> changes = setup_.queue->take_changes();
+    if (!changes && !(has_drained_ && awaits_changes_)) return absl::UnavailableError("the circuit has no changes");
+    is_last_round_ = has_drained_ && !setup_.queue->progress().has_changes;
+    if (changes) changes_ = *std::move(changes);
+    if (!changes || (has_drained_ && broken(Variant::kFillMissesChanges))) changes_.results.clear();
+    set_epoch(changes_.epoch, changes_.time_ns);
+    awaits_changes_ = false;
     return true;
   }
 
+  // V9: a state that the first round has read now only passes on what its member has emitted.
+  void add_round_steps() {
+    RS_CHECK(can_run_beside_ && old_.nodes.empty(), "any other fill has only one round");
+    awaits_changes_ = true;
+    steps_.emplace_back([this] { return begin_round(); });
+    if (!served_.empty()) {
+      add_results_step(views_task(setup_.before).value(),
+                       [this](std::string_view entries) { return served_.fold(entries); });
+      steps_.emplace_back([this] { return served_.step(); });
+    }
+    for (auto& [group, each] : new_.nodes) {
+      FillNode* const node = &each;
+      if (group == new_.graph.views()) {
+        add_view_rows_steps(node);
+      } else if (node->way == PastRows::Way::kComputed) {
+        node->task.kind == TaskKind::kTransparent ? add_passing_step(node) : add_running_step(node);
+      } else {
+        const TaskId member = old_.graph.tasks(origin_of(&new_, group))[0];
+        add_results_step(member, [node](std::string_view lines) { return node->send(lines); });
+        steps_.emplace_back([this, node, member]() -> StatusOr<bool> {
+          RS_RETURN_IF_ERROR(check_readable(changes_.errors[member]));
+          node->input = {};
+          node->finish_routes(changes_.errors[member]);
+          return true;
+        });
+      }
+    }
+  }
+
+  void add_results_step(TaskId member, std::function<Status(std::string_view)> take) {
+    steps_.emplace_back([this, member, take = std::move(take), next = size_t{0}]() mutable -> StatusOr<bool> {
+      const std::vector<std::string>& results = changes_.results[member];
+      if (next < results.size()) RS_RETURN_IF_ERROR(take(results[next++]));
+      return next == results.size();
+    });
+  }
+
+  void add_last_steps() {
+    has_last_steps_ = true;
+    for (auto& [group, node] : new_.nodes) {
+      if (group == new_.graph.views())
+        for (std::string& entry : last_view_entries(node)) next_->put_view_entry(std::move(entry));
+      else if (node.member)
+        next_->keep(*node.member, node.task.fold, std::move(node.stored_join ? node.stored_join : node.work));
+      else if (is_filled(&new_, group))
+        add_snapshot_steps(log_of(group), &node);
+    }
+  }
+
+  bool is_filled(const FillSide* side, uint32_t group) const {
+    return side == &new_ && std::ranges::count(setup_.filled, group) > 0 && !is_kept_join(group);
+  }
+  // Returns nothing unless the fill reads or writes the group's state in memory.
+  std::optional<TaskId> member_of(const FillSide& side, uint32_t group) const {
+    return next_ != nullptr && side.graph.task(group).circuit ? std::optional(side.graph.tasks(group)[0])
+                                                              : std::nullopt;
+  }
+
   void add_backlog_checks() {
+    can_run_beside_ = false;
     for (const EndingBacklog& ending : ending_backlogs(setup_.before, setup_.after, setup_.origins)) {
       const auto backlog = std::make_shared<Backlog>(&spool_);
       add_loading_step(ending.group, backlog.get());
@@ -194,7 +246,12 @@ class Fill::Steps {
   }
 
   FillNode& node_of(FillSide* side, uint32_t group, PastRows::Way way) {
-    const auto [found, is_new] = side->nodes.try_emplace(group, side->graph.task(group), setup_.scratch);
+    const TaskSpec& task = side->graph.task(group);
+    const std::optional<TaskId> member = member_of(*side, group);
+    const bool is_kept_whole =
+        member && is_filled(side, group) && group != new_.graph.views() && task.unstored_sides == 0;
+    const auto [found, is_new] =
+        side->nodes.try_emplace(group, task, is_kept_whole ? next_->scratch_of(*member) : setup_.scratch);
     FillNode& node = found->second;
     if (!is_new) return node;
     node.way = way;
@@ -259,7 +316,10 @@ class Fill::Steps {
                           {{"next", "correct the failing stage first, and make the other changes in a second update"}});
       });
     }
-    served_.connect(*new_.served.value().route_of(edge), &to->input);
+    const ServedRoute& route = *new_.served.value().route_of(edge);
+    served_.connect(route, &to->input);
+    for (MemberRead& read : reads_)
+      if (read.member == views_task(setup_.before)) read.view_ids.push_back(route.view.id);
   }
 
   void load_views() {
@@ -316,14 +376,16 @@ class Fill::Steps {
   }
 
   void add_steps(FillSide* side, uint32_t group, FillNode* node) {
-    const bool is_filled = side == &new_ && std::ranges::count(setup_.filled, group) > 0 && !is_kept_join(group);
-    const TaskId log = log_of(group);
-    if (side == &new_ && group == new_.graph.views()) return add_views_steps(log, node);
+    if (side == &new_ && group == new_.graph.views()) return add_views_steps(log_of(group), node);
     if (node->task.kind == TaskKind::kTransparent) return add_passing_step(node);
     if (node->way == PastRows::Way::kTotals && side == &new_ &&
         old_.prints.of_group(origin_of(side, group)) != new_.prints.of_group(group))
-      return add_measures_steps(group, is_filled ? std::optional(log) : std::nullopt, node);
-    if (node->way != PastRows::Way::kComputed) add_reading_step(stored_state(origin_of(side, group), node), node);
+      return add_measures_steps(group, node);
+    if (node->way != PastRows::Way::kComputed) {
+      const uint32_t origin = origin_of(side, group);
+      const std::optional<TaskId> member = member_of(old_, origin);
+      member ? add_member_reading_step(*member, node) : add_reading_step(stored_state(origin, node), node);
+    }
     if (node->way == PastRows::Way::kLines || node->way == PastRows::Way::kTotals) return;
     steps_.emplace_back([node] { return (node->work = node->make_work()) != nullptr; });
     if (side->past.computes_totals(group))
@@ -332,39 +394,68 @@ class Fill::Steps {
         return true;
       });
     if (node->replaces) add_replacing_steps(node);
-    if (weighted::gate_of(node->task) != nullptr) add_input(weighted::hold_entry(awaits_input_), node);
+    const bool is_gate = weighted::gate_of(node->task) != nullptr;
+    if (is_gate) add_input(weighted::hold_entry(gains_input(setup_.before, setup_.after)), node);
+    can_run_beside_ &= !is_gate && !node->replaces && (node->task.circuit || side->past.computes_totals(group));
     add_running_step(node);
-    add_closing_steps(is_filled ? std::optional(log) : std::nullopt, node);
+    add_closing_steps(side, group, node);
   }
 
-  void add_closing_steps(std::optional<TaskId> log, FillNode* node) {
-    if (log)
-      add_writing_steps(*log, [node](SectionWriter* writer) {
-        uint64_t bytes = 0;
-        return put_groups(node->work->state(), writer, &bytes);
-      });
+  // An operator stays for the later rounds if it has any.
+  void add_closing_steps(FillSide* side, uint32_t group, FillNode* node) {
+    if (next_ == nullptr && is_filled(side, group)) return add_snapshot_steps(log_of(group), node);
+    if (const std::optional<TaskId> member = member_of(*side, group); member && is_filled(side, group))
+      return add_member_snapshot_step(*member, node);
+    if (next_ == nullptr || node->way == PastRows::Way::kInput)
+      steps_.emplace_back([node] { return (node->work = nullptr) == nullptr; });
+  }
+
+  void add_snapshot_steps(TaskId log, FillNode* node) {
+    add_writing_steps(log, [node](SectionWriter* writer) {
+      uint64_t bytes = 0;
+      return put_groups(node->work->state(), writer, &bytes);
+    });
     steps_.emplace_back([node] { return (node->work = nullptr) == nullptr; });
+  }
+
+  void add_member_snapshot_step(TaskId member, FillNode* node) {
+    steps_.emplace_back([this, member, node]() -> StatusOr<bool> {
+      RS_RETURN_IF_ERROR(next_->check_room());
+      if (node->task.unstored_sides != 0 && node->stored_join == nullptr)
+        node->stored_join = make_fold_work(node->task, &node->chain, next_->scratch_of(member));
+      node->member = member;
+      Status kept;
+      RS_ASSIGN_OR_RETURN(is_done, node->work->state()->snapshot_step([&](KeyGroup, std::string_view entries) {
+        kept.Update(keep_entries(entries, node));
+      }));
+      RS_RETURN_IF_ERROR(kept);
+      return is_done;
+    });
+  }
+
+  Status keep_entries(std::string_view entries, FillNode* node) {
+    std::string stored;
+    if (node->stored_join != nullptr)
+      entries = stored = dynamic_cast<weighted::WeightedState&>(*node->work->state()).stored_entries(entries);
+    next_->put(node->member.value(), entries);
+    return node->stored_join != nullptr ? node->stored_join->state()->fold(entries) : Ok();
   }
 
   void add_storing_steps(TaskId log, FillNode* node) {
     steps_.emplace_back([node]() -> StatusOr<bool> {
       if (node->work == nullptr) node->work = node->make_work();
-      std::deque<Chunk>& chunks = node->input.chunks;
-      if (chunks.empty()) return true;
-      RS_ASSIGN_OR_RETURN(chunk, loaded(std::move(chunks.front())));
-      chunks.pop_front();
+      if (node->input.chunks.empty()) return true;
+      RS_ASSIGN_OR_RETURN(chunk, node->input.take_chunk());
       RS_RETURN_IF_ERROR(weighted::store_join_input(*chunk.payload, node->work->state()));
       return false;
     });
-    add_closing_steps(log, node);
+    add_snapshot_steps(log, node);
   }
 
   void add_passing_step(FillNode* node) {
     steps_.emplace_back([node]() -> StatusOr<bool> {
-      std::deque<Chunk>& chunks = node->input.chunks;
-      if (chunks.empty()) return node->finish_routes(node->input.errors), true;
-      RS_ASSIGN_OR_RETURN(chunk, loaded(std::move(chunks.front())));
-      chunks.pop_front();
+      if (node->input.chunks.empty()) return node->finish_routes(node->input.errors), true;
+      RS_ASSIGN_OR_RETURN(chunk, node->input.take_chunk());
       for (FillRoute& route : node->routes) RS_RETURN_IF_ERROR(route.add(chunk));
       return false;
     });
@@ -380,6 +471,9 @@ class Fill::Steps {
     add_loading_step(old_group, [state] { return state; });
   }
   void add_loading_step(uint32_t old_group, std::function<AggregateState*()> state) {
+    if (const std::optional<TaskId> member = member_of(old_, old_group))
+      return add_rows_step({*member}, [state](std::string payload) { return state()->fold(payload); });
+    can_run_beside_ = false;  // Opening the log would fence its task.
     auto former = std::make_shared<std::optional<FormerState>>();
     steps_.emplace_back([this, old_group, state = std::move(state), former]() -> StatusOr<bool> {
       if (!*former)
@@ -387,6 +481,17 @@ class Fill::Steps {
                         setup_.writer, setup_.woken, &spool_, &circuits_);
       RS_RETURN_IF_ERROR((*former)->fold_into(state()));
       return true;
+    });
+  }
+
+  void add_rows_step(MemberRead read, std::function<Status(std::string)> take) {
+    const bool is_counted = reads_.emplace_back(std::move(read)).kind != MemberRead::Kind::kEntries;
+    steps_.emplace_back([this, is_counted, take = std::move(take)]() -> StatusOr<bool> {
+      std::optional<MemberRows> rows = setup_.queue->take_rows();
+      if (!rows) return absl::UnavailableError("the circuit is reading a state");
+      for (std::string& payload : rows->payloads) RS_RETURN_IF_ERROR(take(std::move(payload)));
+      if (rows->is_last && is_counted) rows_read_ += rows->keys;
+      return rows->is_last;
     });
   }
 
@@ -404,7 +509,7 @@ class Fill::Steps {
   }
 
   // The group's `stats` takes the measures that it has in common with the old state, and then sends its results.
-  void add_measures_steps(uint32_t group, std::optional<TaskId> log, FillNode* node) {
+  void add_measures_steps(uint32_t group, FillNode* node) {
     const uint32_t origin = origin_of(&new_, group);
     const KeptMeasures kept =
         MeasureTerms(new_.graph, new_.prints, group).kept_from(MeasureTerms(old_.graph, old_.prints, origin)).value();
@@ -431,7 +536,7 @@ class Fill::Steps {
         return true;
       });
     add_reading_step(state, node);
-    add_closing_steps(log, node);
+    add_closing_steps(&new_, group, node);
   }
 
   // I1: the new state begins without errors, so it must get all rows that the old one lacks.
@@ -457,13 +562,33 @@ class Fill::Steps {
   void add_reading_step(AggregateState* state, FillNode* node) {
     steps_.emplace_back([this, node, state]() -> StatusOr<bool> {
       const RowErrors errors = errors_of(state) != nullptr ? *errors_of(state) : RowErrors();
-      RS_RETURN_IF_ERROR(check_not_stopped(errors, "a result cannot be computed from an earlier one", kStoppedAdvice));
+      RS_RETURN_IF_ERROR(check_readable(errors));
       RS_ASSIGN_OR_RETURN(is_done, read_step(state, node));
-      if (!is_done) return false;
-      rows_read_ += state->keys();
-      node->way == PastRows::Way::kInput ? void(node->input.errors = errors) : node->finish_routes(errors);
+      if (is_done) rows_read_ += state->keys();
+      return is_done && end_reading(errors, node);
+    });
+  }
+
+  void add_member_reading_step(TaskId member, FillNode* node) {
+    steps_.emplace_back([this, member]() -> StatusOr<bool> {
+      RS_RETURN_IF_ERROR(check_readable(changes_.errors[member]));
       return true;
     });
+    const bool is_input = node->way == PastRows::Way::kInput;
+    add_rows_step({member, is_input ? MemberRead::Kind::kInput : MemberRead::Kind::kLines},
+                  [this, node](std::string bytes) { return take_read(std::move(bytes), node); });
+    steps_.emplace_back([this, member, node] { return end_reading(changes_.errors[member], node); });
+  }
+
+  static Status check_readable(const RowErrors& errors) {
+    return check_not_stopped(errors, "a result cannot be computed from an earlier one", kStoppedAdvice);
+  }
+  Status take_read(std::string bytes, FillNode* node) {
+    return node->way == PastRows::Way::kInput ? (add_input(std::move(bytes), node), Ok()) : node->send(bytes);
+  }
+  static bool end_reading(const RowErrors& errors, FillNode* node) {
+    node->way == PastRows::Way::kInput ? void(node->input.errors = errors) : node->finish_routes(errors);
+    return true;
   }
 
   StatusOr<bool> read_step(AggregateState* state, FillNode* node) {
@@ -473,10 +598,7 @@ class Fill::Steps {
                                  : node->way == PastRows::Way::kLines
                                      ? weighted::read_lines_step(node->task, state, &bytes)
                                      : state->finals_step([&bytes](std::string_view lines) { bytes += lines; }));
-    if (is_input)
-      add_input(std::move(bytes), node);
-    else
-      RS_RETURN_IF_ERROR(node->send(bytes));
+    RS_RETURN_IF_ERROR(take_read(std::move(bytes), node));
     return is_done;
   }
 
@@ -515,12 +637,15 @@ class Fill::Steps {
 
   void add_running_step(FillNode* node) {
     steps_.emplace_back([this, node, is_fed = false]() mutable -> StatusOr<bool> {
+      if (node->member) RS_RETURN_IF_ERROR(next_->check_room());
       if (!std::exchange(is_fed, true)) RS_RETURN_IF_ERROR(feed_part(node));
       ClosedEpoch part = epoch_;
       part.partial = !node->input.chunks.empty();
       io::Wake wake;
       RS_ASSIGN_OR_RETURN(has_run, node->work->run(part, &wake));
       is_fed = !has_run;
+      for (size_t i = 0; has_run && node->member && i < node->work->changes().size(); ++i)
+        RS_RETURN_IF_ERROR(keep_entries(*node->work->changes()[i].payload, node));
       if (!has_run || part.partial || node->work->wants_another_part()) return false;
       const RowErrors* const errors = errors_of(node->work->state());
       node->finish_routes(errors != nullptr ? *errors : RowErrors());
@@ -554,36 +679,40 @@ class Fill::Steps {
 
   // The views are not loaded here. Their task adds these entries to the state that it takes over.
   void add_views_steps(TaskId log, FillNode* node) {
-    const std::vector<views::Definition> views = views_of(setup_.after);
-    const std::vector<size_t> repaired = add_view_repairs(node);
+    const std::string first_entry = view_change_entry(view_swap(setup_.before, setup_.after));
+    add_view_repairs(node);
+    if (next_ != nullptr) {
+      next_->put_view_entry(first_entry);
+      return add_view_rows_steps(node);
+    }
+    add_views_check(node);
+    add_writing_steps(
+        log,
+        [=, this, views = views_of(setup_.after), has_begun = false](SectionWriter* writer) mutable -> StatusOr<bool> {
+          if (!std::exchange(has_begun, true)) writer->group(KeyGroup(0), first_entry);
+          if (!node->input.chunks.empty()) {
+            RS_ASSIGN_OR_RETURN(chunk, node->input.take_chunk());
+            writer->group(KeyGroup(0), view_fill_entry(views, *chunk.payload));
+            return false;
+          }
+          for (const std::string& entry : last_view_entries(*node)) writer->group(KeyGroup(0), entry);
+          return true;
+        });
+  }
+
+  void add_view_rows_steps(FillNode* node) {
+    add_views_check(node);
     steps_.emplace_back([this, node]() -> StatusOr<bool> {
-      RS_RETURN_IF_ERROR(check_created_views(node->input.errors));
-      return true;
-    });
-    add_writing_steps(log, [=, this, has_begun = false](SectionWriter* writer) mutable -> StatusOr<bool> {
-      if (!std::exchange(has_begun, true)) writer->group(KeyGroup(0), view_change_entry(swap_of_views()));
-      std::deque<Chunk>& chunks = node->input.chunks;
-      if (!chunks.empty()) {
-        RS_ASSIGN_OR_RETURN(chunk, loaded(std::move(chunks.front())));
-        chunks.pop_front();
-        writer->group(KeyGroup(0), view_fill_entry(views, *chunk.payload));
-        return false;
-      }
-      for (uint32_t view = 0; view < views.size(); ++view)
-        if (const RowErrors errors = node->input.errors.of_owner(view).given_to(0); !errors.empty())
-          writer->group(KeyGroup(0), view_errors_entry(views[view], 0, errors));
-      for (const size_t view : repaired) {
-        writer->group(KeyGroup(0), view_errors_entry(views[view], epoch_.epoch.value, {}));
-        writer->group(KeyGroup(0), KeptErrors::repair_entry(views[view].id));
-      }
-      return true;
+      if (node->input.chunks.empty()) return next_->send_view_rows_step();
+      RS_ASSIGN_OR_RETURN(chunk, node->input.take_chunk());
+      next_->add_view_rows(*chunk.payload);
+      return false;
     });
   }
 
-  // Returns the places of the views that keep their rows although their queries have changed.
-  std::vector<size_t> add_view_repairs(FillNode* node) {
+  // It is for the views that keep their rows although their queries have changed.
+  void add_view_repairs(FillNode* node) {
     const std::vector<views::Definition> views = views_of(setup_.after), old_views = views_of(setup_.before);
-    std::vector<size_t> repaired;
     for (size_t view = 0; view < views.size(); ++view) {
       const uint64_t id = views[view].id;
       const auto old =
@@ -593,44 +722,30 @@ class Fill::Steps {
                                  "the view " + views[view].name};
       if (old_.prints.of_edges(repair.old_edges) == new_.prints.of_edges(repair.edges)) continue;
       load_views();
-      repaired.push_back(view);
+      repaired_views_.push_back(view);
+      can_run_beside_ = false;
       steps_.emplace_back([=, this]() -> StatusOr<bool> {
         RS_RETURN_IF_ERROR(repair_failed_lines(repair, old_views_->lines_of(id), &node->input, &spool_));
         return true;
       });
     }
-    return repaired;
   }
 
-  // Returns true if the old plan has this view under its name, with other rows.
-  bool is_rebuilt(const views::Definition& view) const {
-    return std::ranges::any_of(views_of(setup_.before), [&view](const views::Definition& old) {
-      return old.name == view.name && old.id != view.id;
+  void add_views_check(FillNode* node) {
+    steps_.emplace_back([this, node]() -> StatusOr<bool> {
+      RS_RETURN_IF_ERROR(check_created_views(setup_.before, setup_.after, node->input.errors));
+      return true;
     });
   }
-
-  // A view that is rebuilt may already have had its errors, and then must not block the update.
-  Status check_created_views(const RowErrors& errors) const {
-    const std::vector<views::Definition> views = views_of(setup_.after);
-    for (uint32_t view = 0; view < views.size() && setup_.after.isolates_failures; ++view)
-      if (const Status error = errors.of_owner(view).first(); !error.ok() && !is_rebuilt(views[view])) return error;
-    return Ok();
-  }
-
-  // V6: readers can get the new views before their input only if they lose no old result by that.
-  ViewSwap swap_of_views() const {
-    if (!awaits_input_) return ViewSwap::kAtOnce;
-    const bool waits =
-        !setup_.after.isolates_failures ||
-        std::ranges::any_of(views_of(setup_.after), [this](const auto& view) { return is_rebuilt(view); });
-    return waits ? ViewSwap::kAfterInput : ViewSwap::kBeforeInput;
+  std::vector<std::string> last_view_entries(const FillNode& node) const {
+    return view_error_entries(setup_.after, node.input.errors, repaired_views_, epoch_.epoch);
   }
 
   const FillSetup setup_;
   Spool spool_;
   CircuitLogs circuits_;
   FillSide old_, new_;
-  const bool awaits_input_;
+  NextCircuit* const next_;
   ClosedEpoch epoch_;
   OpenLog pacer_;
   std::map<uint32_t, std::unique_ptr<StatefulOperator>> stored_;  // By the old group.
@@ -641,11 +756,20 @@ class Fill::Steps {
   std::optional<KeptErrors> old_views_;  // It has their failed lines, and passes their rows to served_.
   std::deque<FillStep> steps_;
   uint64_t rows_read_ = 0;
+  std::vector<size_t> repaired_views_;  // By place.
+  std::deque<MemberRead> reads_;
+  CircuitChanges changes_;  // Of the present round.
+  bool can_run_beside_ = true, awaits_changes_ = false;
+  bool has_drained_ = false, is_last_round_ = false, has_last_steps_ = false;
 };
 
 Fill::Fill(FillSetup setup) : steps_(std::make_unique<Steps>(std::move(setup))) {}
 Fill::~Fill() = default;
 StatusOr<io::Wake::Kind> Fill::step() { return steps_->step(); }
 uint64_t Fill::rows_read() const { return steps_->rows_read(); }
+const std::deque<MemberRead>& Fill::reads() const { return steps_->reads(); }
+bool Fill::can_run_beside() const { return steps_->can_run_beside(); }
+bool Fill::awaits_changes() const { return steps_->awaits_changes(); }
+void Fill::end() { steps_->end(); }
 
 }  // namespace rs

@@ -62,6 +62,7 @@ void FillRoute::finish(const RowErrors& errors) {
   flush();
   errors_.add(errors);
   if (options_.error_owner != 0) input_.errors.add(errors_.given_to(options_.error_owner - 1));
+  errors_ = {};
 }
 
 }  // namespace rs

@@ -4,6 +4,7 @@
 #include <deque>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "engine/errors/row_errors.h"
 #include "engine/task/chunk_router.h"
@@ -15,6 +16,12 @@ namespace rs {
 struct FillInput {
   std::deque<Chunk> chunks;
   RowErrors errors;
+
+  StatusOr<Chunk> take_chunk() {  // REQUIRES: there is one.
+    Chunk first = std::move(chunks.front());
+    chunks.pop_front();
+    return loaded(std::move(first));
+  }
 };
 
 class FillRoute final : private Emitter {
@@ -32,7 +39,7 @@ class FillRoute final : private Emitter {
   Status add(std::string_view lines);
   Status add(const Batch& batch) { return chain_.process(batch); }
   Status add(const Chunk& chunk) { return chain_.process_chunk(chunk); }
-  void finish(const RowErrors& errors);  // Those of the sender's own input.
+  void finish(const RowErrors& errors);  // Ends a round. They are the changes of those in the sender's own input.
 
  private:
   Status emit(const Batch& batch) override;

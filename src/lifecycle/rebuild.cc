@@ -85,7 +85,7 @@ const char* other_output_advice(const TaskSpec& sink) {
 // Slots that the job no longer reads are left out.
 void add_missed_slots(std::set<uint32_t> slots, const std::vector<TaskId>& tasks, Graph* graph) {
   const std::vector<uint32_t>& known = graph->tasks[tasks[0].value].missed_slots;
-  const std::span<const uint32_t> used = slots_of_inputs(*graph);
+  const std::vector<uint32_t>& used = graph->input_slots;
   slots.insert(known.begin(), known.end());
   std::erase_if(slots, [&used](uint32_t slot) { return !used.empty() && std::ranges::count(used, slot) == 0; });
   for (const TaskId task : tasks) graph->tasks[task.value].missed_slots.assign(slots.begin(), slots.end());
@@ -145,6 +145,8 @@ class Rebuild {
                     options_.history == History::kAsk);
     RS_RETURN_IF_ERROR(match_sinks(job_, {identity_, after_}, change));
     for (uint32_t group = 1; group < new_.size(); ++group) match_state(group);
+    for (uint32_t group = new_.size(); group-- > 1;)
+      if (is_better_filled(group)) change->groups[group].reset();
     for (uint32_t group = 1; group < new_.size(); ++group) match_converter(group);
     RS_RETURN_IF_ERROR(continue_gates(old_, new_, options_.layout, &change->groups, &after_));
     if (const std::optional<uint32_t> group = new_.views()) change->groups[*group] = old_.views();
@@ -283,6 +285,24 @@ class Rebuild {
     const bool is_complete = same && (best_rank > 0 || old_.task(*same).missed_slots.empty());
     if (fill_replaces_state(task) && !(same && has_all_readers(group, *same)))
       match_measures(group, !is_complete && !served_->has_all_rows_for_totals(group));
+  }
+
+  // True for the second user of a state in a circuit, if it can be filled without loss. A fill can run beside the job,
+  // whereas a copy makes the job load all its states again.
+  bool is_better_filled(uint32_t group) const {
+    const std::vector<std::optional<uint32_t>>& origins = change_->groups;
+    if (!origins[group] || !new_.task(group).circuit || !weighted::takes_weights(new_.task(group)) ||
+        std::ranges::count(origins, origins[group]) < 2 || shares_reader(group, *origins[group]) ||
+        std::ranges::any_of(after_.tasks, is_quarantine))
+      return false;
+    std::vector<bool> has_state(origins.size());
+    for (uint32_t other = 0; other < origins.size(); ++other) {
+      has_state[other] = other != group && origins[other];
+      if (has_state[other] && other > group && trace_result(new_, new_.edges_into(other)).groups.contains(group))
+        return false;
+    }
+    const PastRows::Gap gap = PastRows(new_, std::move(has_state)).gap(new_.edges_into(group));
+    return gap.slots.empty() && gap.missed.empty();
   }
 
   // A result keeps the measures of its own state. A sink may also add some to the state of another one.
@@ -748,6 +768,7 @@ StatusOr<JobChange> continue_job(const ComparedJob& before, const JobIdentity& i
                    !options.former_names.empty() || !has_same_work(before, next)))
     return rebuild_job(before, identity, options, after);
   after->input_slots = before.graph.input_slots;
+  after->slot_uses = before.graph.slot_uses;
   after->dropped_inputs = before.graph.dropped_inputs;
   if (serves_views(*after)) set_views(views_of(before.graph), after);
   RS_ASSIGN_OR_RETURN(change, compare_jobs(before, next));

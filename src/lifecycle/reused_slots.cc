@@ -19,7 +19,7 @@ std::string replication_slot_of(const SourceBinding& source) {
 // The inputs that share a replication slot form a feed, whose position the one in place 0 records.
 class SlotTable {
  public:
-  explicit SlotTable(const Graph& before) : uses_(slot_uses(before)) {
+  explicit SlotTable(const Graph& before) : uses_(before.slot_uses) {
     const Graph ordered = in_slot_order(before);
     const bool has_places = !uses_.empty();
     uses_.resize(kMaxInputs);
@@ -100,7 +100,7 @@ StatusOr<std::vector<SlotUse>> reuse_slots(const Graph& before, const Graph& aft
 }
 
 std::set<std::string> forgotten_replication_slots(const Graph& before, const Graph& after) {
-  if (slot_uses(after).empty()) return {};
+  if (after.slot_uses.empty()) return {};
   std::set<std::string> names = replication_slots_of(before);
   for (const std::string& name : replication_slots_of(after)) names.erase(name);
   return names;

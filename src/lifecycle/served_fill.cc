@@ -56,8 +56,11 @@ void ServedFill::keep_lines(View* view) {
 }
 
 StatusOr<bool> ServedFill::step() {
-  if (views_.empty()) return true;
-  View& view = views_.begin()->second;
+  if (sent_views_ == views_.size()) {
+    sent_views_ = 0;
+    return true;
+  }
+  View& view = std::next(views_.begin(), static_cast<std::ptrdiff_t>(sent_views_))->second;
   if (const Status error = view.errors.first(); !error.ok())
     return served_rows_refused(view.name, "that has failed: " + report_of(error).message,
                                "repair that view first, or ");
@@ -71,7 +74,7 @@ StatusOr<bool> ServedFill::step() {
     sent_bytes_ = 0;
   } else {
     for (Reader& reader : view.readers) reader.route.finish({});
-    views_.erase(views_.begin());
+    ++sent_views_;
   }
   return false;
 }

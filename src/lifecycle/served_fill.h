@@ -15,7 +15,8 @@
 
 namespace rs {
 
-// All routes are connected first. Then the log is folded into this state, and then step() sends the rows.
+// All routes are connected first. Then the log is folded into this state, and then step() sends the rows. Later
+// entries can be folded and sent in the same way.
 class ServedFill final : public aggregate::PassiveState {
  public:
   explicit ServedFill(Spool* spool) : spool_(*spool) {}
@@ -52,6 +53,7 @@ class ServedFill final : public aggregate::PassiveState {
 
   Spool& spool_;
   std::map<uint64_t, View> views_;  // By id.
+  size_t sent_views_ = 0;           // In this round.
   std::string sending_;             // The lines of the chunk that is being sent.
   size_t sent_bytes_ = 0;           // Of those.
   int64_t sent_copies_ = 0;         // Of the next line.

@@ -31,11 +31,9 @@ void fields_of(DescribedScript& described, Fields& f) {
 }
 }  // namespace
 
-// The commit lets another thread go on with the file.
-StatusOr<std::unique_ptr<io::SortedFile>> describe_script(const JobSpec* job,
-                                                          StatusOr<std::unique_ptr<io::SortedFile>> file) {
+std::string description_of_script(const JobSpec* job) {
   const std::optional<std::string> script = served_script(listed_query(job));
-  if (!file.ok() || !script) return file;
+  if (!script) return "";
   DescribedScript described{*script};
   for (const DataType& table : job->query->tables) {
     DescribedTable& each = described.tables.emplace_back(DescribedTable{table.name, schema_text(table)});
@@ -47,7 +45,15 @@ StatusOr<std::unique_ptr<io::SortedFile>> describe_script(const JobSpec* job,
   const std::string fields = write_fields(described);
   std::string bytes;
   put_fixed(&bytes, hash64(fields));
-  (*file)->put(views::kDescriptionKey, bytes + fields);
+  return bytes + fields;
+}
+
+// The commit lets another thread go on with the file.
+StatusOr<std::unique_ptr<io::SortedFile>> describe_script(const JobSpec* job,
+                                                          StatusOr<std::unique_ptr<io::SortedFile>> file) {
+  const std::string description = description_of_script(job);
+  if (!file.ok() || description.empty()) return file;
+  (*file)->put(views::kDescriptionKey, description);
   RS_RETURN_IF_ERROR((*file)->commit());
   return file;
 }

@@ -21,14 +21,14 @@
 namespace rs::serve {
 template <class Fields>
 void fields_of(ScriptChange& change, Fields& f) {
-  f(change.id, change.statements, change.only_plans);
+  f(change.id, change.statements, change.only_plans, change.is_cancelled);
 }
 
 namespace {
 
 constexpr const char *kRequestSuffix = ".change", *kAnswerSuffix = ".answer", *kLockSuffix = ".lock";
 constexpr size_t kMostChangeFileBytes = 16u << 20;
-constexpr int64_t kChangePollNs = 5 * kMillisecond;
+constexpr int64_t kChangePollNs = 5 * kMillisecond, kVerdictPatienceNs = 10 * kSecond;
 
 std::string text_of_member(const Json& object, const char* name) {
   return object.is_object() && object.value(name, Json()).is_string() ? object[name].get<std::string>() : "";
@@ -51,20 +51,35 @@ StatusOr<UpdateReport> report_in(const Json& answer) {
                       answer.value("reads_history", false), answer.value("notices", std::vector<std::string>())};
 }
 
-// A request that has been answered stays until it is removed here, so that `run` does not take that for a cancellation.
+Status may_have_been_made() {
+  return pgwire::sql_error(ErrorId::kQueryLimit, "57014",
+                           "the statement has been interrupted, but its change may have been made");
+}
+
+// Only `run` knows whether a cancellation has come in time, so its answer is awaited in that case too. A request that
+// has been answered stays until it is removed here, so that `run` does not take that for a cancellation.
 StatusOr<UpdateReport> ask_run(const Database& database, ScriptChange change) {
   const DatabaseDeps& deps = database.deps();
   change.id = deps.random->next();
   RS_RETURN_IF_ERROR(replace_file(deps.views + kRequestSuffix, write_fields(change), deps.directory));
-  for (Status waits;; io::nap_ns(kChangePollNs)) {
+  Status interruption;
+  for (int64_t until_ns = kNever; deps.clock->now_ns() < until_ns; io::nap_ns(kChangePollNs)) {
     const std::string bytes =
         io::read_whole(deps.views + kAnswerSuffix, kMostChangeFileBytes, deps.directory).value_or("");
     const Json answer = Json::parse(bytes, nullptr, false);
-    const bool is_answered = answer.is_object() && answer.value("id", uint64_t{0}) == change.id;
-    if (!is_answered && (waits = database.check_time()).ok()) continue;
-    forget_requested_change(deps.views, deps.directory);
-    return is_answered ? report_in(answer) : waits;
+    if (answer.is_object() && answer.value("id", uint64_t{0}) == change.id) {
+      forget_requested_change(deps.views, deps.directory);
+      StatusOr<UpdateReport> report = report_in(answer);
+      return report.ok() || interruption.ok() ? std::move(report) : interruption;
+    }
+    if (change.is_cancelled || (interruption = database.check_time()).ok()) continue;
+    change.is_cancelled = true;
+    if (change.only_plans || !replace_file(deps.views + kRequestSuffix, write_fields(change), deps.directory).ok())
+      break;
+    until_ns = deps.clock->now_ns() + kVerdictPatienceNs;
   }
+  forget_requested_change(deps.views, deps.directory);
+  return change.only_plans ? interruption : may_have_been_made();
 }
 
 // Returns the last line that the command has printed, which is an object.
@@ -100,8 +115,7 @@ StatusOr<UpdateReport> ask_cluster(const Database& database, const ScriptChange&
   if (change.only_plans || database.check_time().ok()) return answer.status();
   const StatusOr<Json> cancelled = run_update(database, {"--cancel"}, "", false);
   if (cancelled.ok() && !cancelled->contains("error")) return answer.status();
-  return pgwire::sql_error(ErrorId::kQueryLimit, "57014",
-                           "the statement has been interrupted, but its change may have been made");
+  return may_have_been_made();
 }
 
 StatusOr<std::unique_ptr<io::File>> wait_for_turn(const Database& database) {

@@ -18,13 +18,14 @@ struct ScriptChange {
   uint64_t id = 0;
   std::string statements = {};
   bool only_plans = false;
+  bool is_cancelled = false;  // The client has cancelled the statement, and waits to hear whether that was in time.
 };
 
 // Returns when queries see the change. One connection at a time makes changes. Errors: those of an update,
 // kQueryDenied.
 StatusOr<UpdateReport> change_script(Database* database, const std::string& statements, bool only_plans);
 
-// The side of `run`. `views` is RunOptions::view_directory. A backend cancels its request by removing it.
+// The side of `run`. `views` is RunOptions::view_directory. A request that is removed counts as cancelled too.
 std::optional<ScriptChange> requested_change(const std::string& views, io::Directory* directory);
 void answer_change(const std::string& views, uint64_t id, const StatusOr<UpdateReport>& outcome,
                    io::Directory* directory);

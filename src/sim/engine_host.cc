@@ -17,21 +17,6 @@
 #include "sim/changes/modeled_ends.h"
 
 namespace rs::sim {
-struct EngineHost::Life : public JobEvents {
-  std::map<TaskId, Scratch> scratches;  // For the task, and for the other members of its circuit.
-  std::unique_ptr<Task> task;
-  bool started = false, finished = false, drained = false;
-  std::optional<Status> failure;
-  std::optional<Epoch> base;  // of its outbox when it had started
-  void task_finished(TaskId) override { finished = true; }
-  void task_drained(TaskId) override { drained = true; }
-  void task_failed(TaskId, Status why) override { failure = std::move(why); }
-  void count(HostCounts* counts) const {
-    counts->epochs_tried_again += task->counters().retries.get();
-    for (const auto& [member, scratch] : scratches) counts->spilled_bytes += scratch.written_bytes();
-  }
-};
-
 EngineHost::EngineHost(io::SimWorld* world, Job* job, const JournalOptions& journal, int64_t detect_ns,
                        Verdict* verdict)
     : world_(*world),
@@ -121,6 +106,11 @@ void EngineHost::boot() {
     if (up()) job_failed(ready);
     return;
   }
+  if (job_.updates_live) process_->runner->start(&updates_.emplace(process_->runner.get()), "update");
+  start_tasks();
+}
+
+void EngineHost::start_tasks() {
   const auto wake_sources = [this] {
     for (const auto& [end, life] : lives_)
       if (life->started && job_.graph.tasks[end.first.value].kind == TaskKind::kSource) wake(life->task.get());
@@ -141,11 +131,15 @@ Status EngineHost::open_logs() {
   StatusOr<std::unique_ptr<Journal>> journal = Journal::recover(journal_deps(), journal_options_);
   if (!journal.ok()) return journal.status();
   journal_ = *std::move(journal);
+  process_->runner->start(journal_.get(), "journal");
+  return open_layout_logs();
+}
+
+Status EngineHost::open_layout_logs() {
   LogStore* const store = job_.plan_again ? &layout_logs_.emplace(journal_.get(), layout_, job_.graph)
                                           : static_cast<LogStore*>(journal_.get());
   logs_ = std::make_unique<LogWatch>(store, &verdict_);
   if (job_.pacer_records) logs_->on_append = std::bind_front(&EngineHost::show_pacer_record, this);
-  process_->runner->start(journal_.get(), "journal");
   return layout_logs_ ? layout_logs_->forget_others(Incarnation(++minted_)) : Ok();
 }
 
@@ -161,6 +155,7 @@ JournalDeps EngineHost::journal_deps() {
 
 void EngineHost::rescale() {
   RS_CHECK(job_.plan_again != nullptr, "the job can be planned with other numbers of tasks");
+  if (job_.updates_live) return begin_live_update();
   wants_rescale_ = true;
   drain();
 }
@@ -189,7 +184,6 @@ bool EngineHost::has_settled() {
 
 // Does what `rainstorm run` does between the drain and the start of the new tasks. A crash keeps the old layout.
 Status EngineHost::change_layout(const Settled& settled) {
-  constexpr uint64_t kReaders = 1000;  // Each new task reads the old logs as an incarnation of its own.
   RS_ASSIGN_OR_RETURN(next, job_.plan_again({job_.identity, job_.graph}));
   RS_ASSIGN_OR_RETURN(journal, Journal::recover(journal_deps(), journal_options_));
   const Incarnation writer(std::exchange(minted_, minted_ + kReaders) + 1);
@@ -208,16 +202,26 @@ Status EngineHost::change_layout(const Settled& settled) {
   while (journal->step().kind != io::Wake::Kind::kDone)
     RS_CHECK(journal->status().ok(), "a journal that fails is done");
   RS_RETURN_IF_ERROR(journal->status());
+  begin_layout(std::move(next), layout, settled.last);
+  return Ok();
+}
+
+void EngineHost::begin_layout(NextLayout next, uint32_t layout, Epoch last) {
   check_held();
   most_held_.clear();
-  if (next.begins) next.begins(settled.last);
+  if (next.begins) next.begins(last);
   job_.graph = std::move(next.graph);
   job_.identity = std::move(next.identity);
   job_.mortal = running_tasks(job_.graph);
-  network_.watch().begin_layout(settled.last);
+  network_.watch().begin_layout(last);
   layout_ = layout;
   world_.trace.add("rescaled", ++counts_.rescales);
-  return Ok();
+}
+
+ScratchOptions EngineHost::scratch_options() const {
+  ScratchOptions scratch{.directory = process_->directory.get(), .path = "scratch"};
+  if (job_.state_bytes > 0) scratch.state_bytes = scratch.buffer_bytes = job_.state_bytes;
+  return scratch;
 }
 
 Status EngineHost::open_streams() {
@@ -280,18 +284,20 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
   if (key_filters_) world.key_filters = &*key_filters_;
   world.stream_in = stream_in_.get();
   world.stream_out = stream_out_.get();
-  ScratchOptions scratch{.directory = world.directory, .path = "scratch"};
-  if (job_.state_bytes > 0) scratch.state_bytes = scratch.buffer_bytes = job_.state_bytes;
+  if (updates_) world.circuit_reader = &*updates_;
+  ScratchOptions scratch = scratch_options();
   if (views_task(job_.graph) == task)
     scratch.create_view_file = [this, end] { return job_.changes->views()->files().create(end.second.value); };
-  const bool has_scratch = job_.state_bytes > 0 || scratch.create_view_file;
+  const bool has_scratch = job_.state_bytes > 0 || scratch.create_view_file || updates_;
   for (const TaskId member : members_of(job_.graph, task))
-    world.members[member].scratch = has_scratch ? &life->scratches.try_emplace(member, scratch).first->second : nullptr;
+    world.members[member].scratch =
+        has_scratch ? (life->scratches[member] = kept_.scratch_for(member, scratch)).get() : nullptr;
   world.scratch = world.members.at(task).scratch;
   Life* raw = life.get();
   life->task = make_task(job_.graph, task, end.second, world, [this, raw] {
     if (raw->started) process_->runner->wake(raw->task.get());
   });
+  life->task->take_states(&kept_);
   lives_.emplace(end, std::move(life));
   int64_t at = world_.clock.now_ns() + static_cast<int64_t>(random_.below(static_cast<uint64_t>(delay_ns) + 1));
   world_.scheduler.post(at, [this, end, number = boot_number_] {
@@ -355,7 +361,9 @@ void EngineHost::left() {
     verdict_.breach(Invariant::kDrained, open);
   }
   finished_ = leaving_;
-  if (!finished_) start_again();
+  if (finished_) return;
+  if (!next_ || !settled_) return start_again();
+  if (const Status changed = end_live_update(*settled_); !changed.ok() && up()) job_failed(changed);
 }
 
 void EngineHost::crash_task(TaskId task) {
@@ -393,6 +401,12 @@ void EngineHost::pause_some_loop(io::SimRandom* random, int64_t for_ns) {
 }
 
 void EngineHost::tear_down() {
+  if (updates_) updates_->take();
+  if (update_ != nullptr) update_->feed().leave(false);
+  update_.reset();
+  updates_.reset();
+  next_.reset();
+  kept_ = {};
   for (const auto& [end, life] : lives_) life->count(&counts_);
   lives_.clear();
   logs_.reset();
@@ -427,6 +441,8 @@ void EngineHost::settle() {
   finished_ = finished == running_tasks(job_.graph).size() && publish();
   if (process_ && !up()) return settle();  // it died over that, and nothing else will happen
   if (drained && !finished_ && (!wants_rescale_ || has_settled())) left();
+  if (up() && !finished_ && !stopped_) follow_live_update();
+  if (process_ && !up() && !finished_ && !stopped_) settle();
 }
 
 bool EngineHost::publish() {

@@ -17,7 +17,9 @@
 #include "embedded/journal/journal.h"
 #include "embedded/journal/null_log.h"
 #include "embedded/new_layout.h"
+#include "embedded/update_queue.h"
 #include "engine/task/key_filter.h"
+#include "engine/task/task.h"
 #include "io/sim/stream.h"
 #include "io/sim/world.h"
 #include "sim/log_watch.h"
@@ -55,7 +57,7 @@ class EngineHost : public Exchange, Incarnations {
   void crash_process();
   void drain();               // INT or TERM: it leaves, and is started again
   void leave();               // the same, for good
-  void rescale();             // Drains it, and starts it again with the tasks of Job::plan_again.
+  void rescale();             // Drains it, and starts the tasks of Job::plan_again. See also the knob `live_updates`.
   void bring_other_stream();  // to the next start
   void crash_task(TaskId task);
   void make_zombie(TaskId task, int64_t pause_ns);
@@ -80,8 +82,22 @@ class EngineHost : public Exchange, Incarnations {
   void wake(Task* task) override { process_->runner->wake(task); }
 
  private:
-  struct Life;
-  struct Settled {  // What a rescale needs to know of the drained job.
+  struct Life : JobEvents {
+    std::map<TaskId, std::shared_ptr<Scratch>> scratches;  // For the task, and for the other members of its circuit.
+    std::unique_ptr<Task> task;
+    bool started = false, finished = false, drained = false;
+    std::optional<Status> failure;
+    std::optional<Epoch> base;  // of its outbox when it had started
+    void task_finished(TaskId) override { finished = true; }
+    void task_drained(TaskId) override { drained = true; }
+    void task_failed(TaskId, Status why) override { failure = std::move(why); }
+    void count(HostCounts* counts) const {
+      counts->epochs_tried_again += task->counters().retries.get();
+      for (const auto& [member, scratch] : scratches) counts->spilled_bytes += scratch->written_bytes();
+    }
+  };
+  static constexpr uint64_t kReaders = 1000;  // Each new task reads the old logs as an incarnation of its own.
+  struct Settled {                            // What a rescale needs to know of the drained job.
     Epoch last;
     std::map<uint64_t, uint64_t> sink_tuples = {};
   };
@@ -92,8 +108,18 @@ class EngineHost : public Exchange, Incarnations {
   Status open_streams();
   void show_pacer_record(TaskId task, const std::string& record);
   JournalDeps journal_deps();
+  ScratchOptions scratch_options() const;
   bool has_settled();
   Status change_layout(const Settled& settled);
+  void begin_layout(NextLayout next, uint32_t layout, Epoch last);
+  void start_tasks();
+  Status open_layout_logs();
+  // These are in live_updates.cc.
+  void begin_live_update();
+  void follow_live_update();
+  Status open_live_update();
+  KeptLayout stop_tasks();
+  Status end_live_update(const Settled& settled);
   void feed_stream(size_t from);
   void tell_drain();
   bool publish();
@@ -127,6 +153,10 @@ class EngineHost : public Exchange, Incarnations {
   std::optional<LayoutLogs> layout_logs_;
   uint32_t layout_ = 0;
   bool wants_rescale_ = false;
+  std::optional<UpdateQueue> updates_;
+  std::optional<NextLayout> next_;  // That of the live update.
+  std::shared_ptr<LiveUpdate> update_;
+  KeptLayout kept_;
   std::optional<Settled> settled_;  // The next start changes the layout.
   NullLogStore nothing_;
   SimSinks sinks_;

@@ -29,6 +29,7 @@ class LogWatch::Watched : public Log {
 
 StatusOr<std::unique_ptr<Log>> LogWatch::open(TaskId task, Incarnation writer, LogContents* contents,
                                               std::function<void()> woken) {
+  contents->skips_records = false;  // The next commit is compared with them.
   StatusOr<std::unique_ptr<Log>> log = store_.open(task, writer, contents, std::move(woken));
   if (!log.ok()) return log;
   commits_.try_emplace(task, task, &verdict_).first->second.opened(*contents);

@@ -62,6 +62,7 @@ struct Job {
   bool adds_sink_channel = false;                // The quarantine gets its channel from the sink after a rejection.
   std::shared_ptr<ModeledEnds> changes;          // If it is set, it has all sources and sinks, and checks the results.
   std::function<StatusOr<NextLayout>(const ComparedJob&)> plan_again;  // With other numbers of tasks. It may be null.
+  bool updates_live = false;                                           // See the knob `live_updates`.
   JobIdentity identity;                                                // Only a job with `plan_again` has one.
   // If it is set, it is called for each record of an epoch that the pacer appends to its log.
   std::function<void(const SourceRecord&)> pacer_records;

@@ -146,7 +146,7 @@ StatusOr<storage::ViewPage> read_view_page(io::SortedFileReader* file, const sto
   if (!request.cursor) return page;
   FollowCursor cursor;
   if (!request.cursor->empty() && (!read_fields(*request.cursor, &cursor) || cursor.copies < 0 ||
-                                   cursor.row_key.size() + table_prefix(0, 0).size() > io::kMaxSortedKeyBytes))
+                                   cursor.row_key.size() + kTablePrefixBytes > io::kMaxSortedKeyBytes))
     return make_error(ErrorId::kApiRequest, "the cursor in the view " + request.view + " is malformed");
   RS_RETURN_IF_ERROR(snapshot.check_has_result(*view));
   RS_RETURN_IF_ERROR(

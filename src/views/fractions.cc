@@ -44,6 +44,10 @@ bool Fractions::count(std::string_view row, int64_t weight) {
   return has_one;
 }
 
+void Fractions::take_counts(const Fractions& former) {
+  for (auto& [place, column] : columns_) column.fractions = former.columns_.at(place).fractions;
+}
+
 std::string Fractions::message() const {
   for (const auto& [place, column] : columns_)
     if (column.fractions > 0)

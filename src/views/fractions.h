@@ -18,7 +18,8 @@ class Fractions {
 
   // Returns true if the row has such a fraction, so that message() may have changed.
   bool count(std::string_view row, int64_t weight);
-  std::string message() const;  // It is empty if no fraction remains.
+  void take_counts(const Fractions& former);  // Its columns differ at most in their names.
+  std::string message() const;                // It is empty if no fraction remains.
 
  private:
   struct Column {

@@ -63,9 +63,9 @@ bool has_numeric_keys(const DataType& column) {
 }
 }  // namespace
 
-std::string table_prefix(size_t view, size_t index) {
+std::string table_prefix(uint32_t table) {
   std::string prefix(1, kRowMark);
-  put_ordered(view << 8 | index, 3, &prefix);
+  put_ordered(table, kTablePrefixBytes - 1, &prefix);
   return prefix;
 }
 
@@ -131,18 +131,18 @@ CountedRow read_counted_row(std::string_view value) {
   return {count, in.raw(in.remaining())};
 }
 
-std::string change_key(const ChangePlace& place, size_t view) {
+std::string change_key(const ChangePlace& place, uint32_t number) {
   std::string key(1, kChangeMark);
   put_ordered(place.epoch, 8, &key);
   put_ordered(place.piece, 4, &key);
-  put_ordered(view, 2, &key);
+  put_ordered(number, kTablePrefixBytes - 1, &key);
   return key;
 }
 
 std::optional<ChangeKey> read_change_key(std::string_view key) {
-  if (!key.starts_with(kChangeMark) || key.size() != 15) return std::nullopt;
+  if (!key.starts_with(kChangeMark) || key.size() != 16) return std::nullopt;
   return ChangeKey{{read_ordered(key.substr(1, 8)), static_cast<uint32_t>(read_ordered(key.substr(9, 4)))},
-                   read_ordered(key.substr(13))};
+                   static_cast<uint32_t>(read_ordered(key.substr(13)))};
 }
 
 void put_change(const Change& change, std::string* piece) {

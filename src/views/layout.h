@@ -28,8 +28,10 @@ struct Header {
   uint64_t catalog = 0;        // A hash of the definitions.
   // These have an element for each view.
   std::vector<int64_t> rows = {};
-  std::vector<std::string> errors = {};     // The message of an error in one of its rows (R9), or nothing.
-  std::vector<uint64_t> failed_until = {};  // The last epoch that has ended such an error.
+  std::vector<std::vector<uint32_t>> tables = {};  // The numbers of those with its rows, and with each of its indexes.
+  std::vector<uint32_t> change_numbers = {};       // For change_key(). A view takes that of the one that it replaces.
+  std::vector<std::string> errors = {};            // The message of an error in one of its rows (R9), or nothing.
+  std::vector<uint64_t> failed_until = {};         // The last epoch that has ended such an error.
   // The places of the views that are not filled although the others are, because their inputs are not (I4).
   std::vector<uint32_t> unfilled = {};
   // It is empty, or has an element for each view: a message if a column of whole numbers has a fraction, or nothing.
@@ -44,12 +46,14 @@ struct Header {
 template <class Fields>
 void fields_of(Header& header, Fields& f) {
   f(header.identity, header.job_id, header.epoch, header.time_ns, header.is_filled, header.changes_after,
-    header.catalog, header.rows, header.errors, header.failed_until);
+    header.catalog, header.rows, header.tables, header.change_numbers, header.errors, header.failed_until);
   f.tail(header, &Header::unfilled, &Header::type_errors);
 }
 
-// The keys of the rows of a view begin with this. For `index` > 0, those of its index with that number from 1 do.
-std::string table_prefix(size_t view, size_t index);
+// The keys of the rows of a view, or of the entries of an index, begin with this. A table keeps its number when an
+// update gives its view another place.
+std::string table_prefix(uint32_t table);
+constexpr size_t kTablePrefixBytes = 4;
 
 // Appends the part of a key that stands for one value. It has at most 130 bytes, and is no prefix of another part.
 // Equal values have equal parts, but so may different ones. If orders_keys(), a lower value never has a higher part.
@@ -71,16 +75,16 @@ struct CountedRow {
 void put_counted_row(const CountedRow& counted, std::string* out);
 CountedRow read_counted_row(std::string_view value);
 
-// The changes of an epoch to one view are stored in pieces, which are numbered within the epoch.
+// The changes of an epoch to one view are stored in pieces, which are numbered for that view and epoch.
 struct ChangePlace {
   uint64_t epoch = 0;
   uint32_t piece = 0;
   auto operator<=>(const ChangePlace&) const = default;
 };
-std::string change_key(const ChangePlace& place, size_t view);
+std::string change_key(const ChangePlace& place, uint32_t number);  // See Header::change_numbers.
 struct ChangeKey {
   ChangePlace place;
-  size_t view = 0;
+  uint32_t number = 0;
 };
 std::optional<ChangeKey> read_change_key(std::string_view key);  // It is empty for a key of another kind.
 

@@ -30,6 +30,7 @@ StatusOr<Snapshot> Snapshot::take(io::SortedFileReader* file) {
   if (!entries.ok()) return unreadable_file(entries.status().message());
   Snapshot snapshot(*std::move(entries));
   if (!read_fields(snapshot.entries_->get(kHeaderKey).value_or(""), &snapshot.header_) ||
+      snapshot.header_.tables.size() != snapshot.header_.rows.size() ||
       snapshot.header_.errors.size() != snapshot.header_.rows.size() ||
       snapshot.header_.failed_until.size() != snapshot.header_.rows.size())
     return unreadable_file("its header is malformed");
@@ -73,7 +74,7 @@ Status Snapshot::check_has_result(size_t view) {
 
 Status Snapshot::scan(size_t view, const KeyRange& range, const VisitRow& visit) {
   RS_RETURN_IF_ERROR(check_has_result(view));
-  const std::string prefix = table_prefix(view, range.index), last = prefix + range.through;
+  const std::string prefix = table_prefix(header_.tables.at(view).at(range.index)), last = prefix + range.through;
   bool has_lost_row = false;
   const std::string first = prefix + range.from;
   const auto visit_entry = [&](std::string_view key, std::string_view value) {
@@ -96,10 +97,11 @@ Status Snapshot::read_changes(size_t view, size_t most_bytes, ChangePlace* place
   RS_RETURN_IF_ERROR(check_has_result(view));
   RS_CHECK(has_changes_from(view, *place), "the caller has asked for that");
   ChangePlace next = std::max(*place, ChangePlace{header_.epoch + 1});
+  const uint32_t number = header_.change_numbers.at(view);
   size_t bytes = 0;
   entries_->scan(change_key(*place, 0), [&](std::string_view key, std::string_view piece) {
     const std::optional<ChangeKey> found = read_change_key(key);
-    if (!found || found->view != view) return found.has_value();
+    if (!found || found->number != number) return found.has_value();
     if (bytes > 0 && bytes >= most_bytes) {
       next = found->place;
       return false;

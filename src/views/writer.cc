@@ -16,7 +16,7 @@
 
 namespace rs::views {
 namespace {
-constexpr size_t kChangePieceBytes = 64u << 10, kSnapshotStepBytes = 1u << 20;
+constexpr size_t kChangePieceBytes = 64u << 10, kSwapStepBytes = 1u << 20;
 // LMDB holds the pages of an open transaction in memory. While nobody can read the rows, it need not be an epoch.
 // Changes in the order of their keys return to no page, so they are saved sooner, and their memory is used again.
 constexpr uint64_t kUnsavedBytes = 16u << 20, kUnsavedSortedBytes = 1u << 20;
@@ -37,14 +37,6 @@ bool take_number(std::string_view* line, Int* number) {
   if (error != std::errc() || !line->starts_with(' ')) return false;
   line->remove_prefix(1);
   return true;
-}
-
-// The key of an integer does not need its spelling, which takes longer than all the rest.
-rows::Value key_value(std::string_view binary_row, size_t place, const DataType& column, rows::Arena* arena) {
-  rows::BinaryCell cell;
-  for (rows::BinaryCellReader reader(binary_row); column.is_number() && reader.next(&cell) && cell.place <= place;)
-    if (cell.place == place && cell.tag == rows::kNumberCell) return rows::Value::of_integer(cell.word);
-  return rows::RowLayout::member(binary_row, place, arena);
 }
 
 // GCC would drop a call that only prefetches.
@@ -78,22 +70,19 @@ StatusOr<Update> read_update(std::string_view bytes) {
   return update;
 }
 
-Writer::Writer(const std::vector<Definition>& views, std::unique_ptr<io::SortedFile> file)
-    : file_(std::move(file)), definitions_(write_fields(views)) {
-  for (const Definition& definition : views) {
-    View& view = views_.emplace_back(definition, columns_of(definition).value());
-    view.orders = {definition.order()};
-    for (const Index& index : definition.indexes) view.orders.push_back(index.columns);
-    for (std::vector<uint32_t>& order : view.orders) order.resize(std::min(order.size(), kKeyColumns));
-    for (const DataType& column : view.columns) view.readers.emplace_back(JsonPath{{column.name}});
+Writer::Writer(const std::vector<Definition>& views, std::unique_ptr<io::SortedFile> file) : file_(std::move(file)) {
+  redefine(views, "");
+  former_.reset();
+  for (size_t place = 0; place < views.size(); ++place) {
+    if (views[place].replaces == 0) continue;
+    View& old = *views_.emplace_back(std::make_unique<View>(views[place]));
+    old.definition.id = views[place].replaces;
+    old.tables = {new_table(views[place].order())};
+    old.successor = views_[place].get();
   }
-  for (const auto member : {&Definition::id, &Definition::replaces})
-    for (const Definition& view : views) ids_.push_back(view.*member);
-  header_.catalog = hash64(definitions_);
-  header_.rows.resize(views.size());
-  header_.errors.resize(views.size());
-  header_.failed_until.resize(views.size());
 }
+
+Status Writer::file_status() const { return file_failure(file_->status()); }
 
 Writer::Pending Writer::Pending::of(std::string_view key, std::string_view row, uint32_t view, int64_t weight,
                                     rows::Arena* arena) {
@@ -111,24 +100,16 @@ Writer::Pending Writer::Pending::of(std::string_view key, std::string_view row, 
 }
 
 // Sets key_ to the key of the row, without its hash.
-void Writer::begin_key(size_t view, size_t index, std::string_view row) {
-  View& of = views_[view % views_.size()];
-  key_ = table_prefix(view, index);
-  value_arena_.clear();
-  for (const uint32_t column : of.orders[index]) {
-    rows::Value value;
-    if (rows::is_binary_row(row))
-      value = key_value(row, column, of.columns[column], &value_arena_);
-    else
-      of.readers[column].member(rows::Value::of_json(row), &value_arena_, &value);
-    put_key_part(of.columns[column], value, &key_);
-  }
+void Writer::begin_key(View* view, size_t table, std::string_view row) {
+  key_ = table_prefix(view->tables[table].number);
+  view->keys.put_parts(view->tables[table].order, row, &key_);
 }
 
 Status Writer::read_lines(const Update& update) {
   std::vector<uint32_t> views;
+  const auto id_of = [](const std::unique_ptr<View>& view) { return view->definition.id; };
   for (const uint64_t id : update.ids)
-    views.push_back(static_cast<uint32_t>(std::ranges::find(ids_, id) - ids_.begin()));
+    views.push_back(static_cast<uint32_t>(std::ranges::find(views_, id, id_of) - views_.begin()));
   for (std::string_view lines = update.lines; !lines.empty();) {
     const size_t end = lines.find('\n');
     std::string_view row = lines.substr(0, end);
@@ -137,8 +118,8 @@ Status Writer::read_lines(const Update& update) {
     if (end == lines.npos || !take_number(&row, &number) || number >= views.size() || !take_number(&row, &weight))
       return malformed_update();
     lines.remove_prefix(end + 1);
-    if (views[number] == ids_.size()) continue;
-    begin_key(views[number], 0, row);
+    if (views[number] == views_.size()) continue;
+    begin_key(views_[views[number]].get(), 0, row);
     put_row_hash(row, &key_);
     pending_.push_back(Pending::of(key_, row, views[number], weight, &pending_arena_));
     pending_bytes_ += sizeof(Pending) + key_.size() + row.size();
@@ -152,7 +133,7 @@ Status Writer::apply(const Update& update) {
     const bool is_epoch = !update.is_snapshot && !update.is_fill;
     if (is_epoch && (header_.is_filled || pending_bytes_ >= kMostPendingBytes / 4)) RS_RETURN_IF_ERROR(write_pending());
     keeps_changes_ = header_.is_filled && is_epoch;
-    pieces_ = 0;
+    for (const std::unique_ptr<View>& view : views_) view->pieces = 0;
   }
   if (!update.is_fill) {
     header_.identity = update.identity;
@@ -172,10 +153,11 @@ Status Writer::write_pending() {
   RS_RETURN_IF_ERROR(write_entries(&pending_, &Writer::change_row));
   store_piece();
   const auto has_no_index = [this](const Pending& change) {
-    return change.weight == 0 || views_[change.view].orders.size() == 1;
+    return change.weight == 0 || views_[change.view]->tables.size() == 1;
   };
   std::erase_if(pending_, has_no_index);
-  for (size_t index = 1; index <= kMaxIndexes && !pending_.empty(); ++index) RS_RETURN_IF_ERROR(write_index(index));
+  for (size_t index = 1; index <= 2 * kMaxIndexes && !pending_.empty(); ++index)  // As many again may be staged.
+    RS_RETURN_IF_ERROR(write_index(index));
   pending_.clear();
   pending_arena_.clear();
   pending_bytes_ = 0;
@@ -186,8 +168,8 @@ Status Writer::write_index(size_t index) {
   std::vector<Pending> entries;
   rows::Arena arena;
   for (const Pending& change : pending_) {
-    if (index >= views_[change.view].orders.size()) continue;
-    begin_key(change.view, index, change.row());
+    if (index >= views_[change.view]->tables.size()) continue;
+    begin_key(views_[change.view].get(), index, change.row());
     key_.append(change.key().substr(change.key_bytes - kRowHashBytes));
     entries.push_back(Pending::of(key_, change.key(), change.view, change.weight, &arena));
   }
@@ -245,19 +227,32 @@ void Writer::change_row(Pending* change) {
   value_.clear();
   put_counted_row({after, change->row()}, &value_);
   after == 0 ? file_->erase(change->key()) : file_->put(change->key(), value_);
-  const auto view = static_cast<uint32_t>(change->view % views_.size());
-  const bool is_replaced = view != change->view;
-  if (!is_replaced) views_[view].negative_rows += (after < 0 ? 1 : 0) - (before < 0 ? 1 : 0);
-  if (is_replaced || !is_replacing_ || views_[view].definition.replaces == 0)
-    keep_change(view, {before, after, change->row()});
-  if (!is_replaced) header_.rows[view] += change->weight;
-  if (!is_replaced && views_[view].fractions.count(change->row(), change->weight)) report_fractions(view);
-  change->weight = is_replaced ? 0 : (before == 0 ? 1 : 0) - (after == 0 ? 1 : 0);
+  note_for_copies(change->key(), change->row(), change->weight);
+  View& view = *views_[change->view];
+  const Change counts{before, after, change->row()};
+  if (view.successor != nullptr) {
+    keep_change(view.successor, counts);
+    change->weight = 0;
+    return;
+  }
+  view.negative_rows += (after < 0 ? 1 : 0) - (before < 0 ? 1 : 0);
+  view.rows += change->weight;
+  const bool has_fraction = view.fractions.count(change->row(), change->weight);
+  if (change->view < header_.rows.size()) {
+    if (!is_replacing_ || view.definition.replaces == 0) keep_change(&view, counts);
+    header_.rows[change->view] = view.rows;
+    if (has_fraction) report_fractions(change->view);
+  }
+  change->weight = (before == 0 ? 1 : 0) - (after == 0 ? 1 : 0);
 }
 
-void Writer::report_fractions(uint32_t view) {
-  header_.type_errors.resize(views_.size());
-  header_.type_errors[view] = views_[view].fractions.message();
+void Writer::note_for_copies(std::string_view key, std::string_view row, int64_t weight) {
+  for (Copy* const copy : copies_) copy->note_change(key, row, weight);
+}
+
+void Writer::report_fractions(size_t place) {
+  header_.type_errors.resize(header_.rows.size());
+  header_.type_errors[place] = views_[place]->fractions.message();
   if (std::ranges::all_of(header_.type_errors, &std::string::empty)) header_.type_errors.clear();
 }
 
@@ -265,7 +260,7 @@ void Writer::change_index(Pending* change) {
   change->weight < 0 ? file_->erase(change->key()) : file_->put(change->key(), change->row());
 }
 
-void Writer::keep_change(uint32_t view, const Change& change) {
+void Writer::keep_change(View* view, const Change& change) {
   if (!keeps_changes_) return;
   if (view != piece_view_ || piece_.size() >= kChangePieceBytes) store_piece();
   piece_view_ = view;
@@ -291,38 +286,50 @@ void Writer::forget_changes(uint64_t epoch) {
   is_replacing_ = false;
 }
 
-// The rows of both views have the same keys after their prefixes. The first phase finds the rows that only the new
-// view has. The second compares each old row, and erases it.
-void Writer::swap_row(size_t view, std::string_view key, std::string_view value) {
+// The first phase finds the rows that only the new view has. The second compares each old row, and erases it, unless
+// erase_step() will do that.
+void Writer::swap_row(View* old, std::string_view key, std::string_view value) {
   const bool is_old = swap_phase_ == SwapPhase::kOldRows;
-  key_ = table_prefix(is_old ? view : views_.size() + view, 0);
-  const std::optional<std::string_view> other = file_->get(key_.append(key.substr(key_.size())));
+  View* const other_view = is_old ? old->successor : old;
+  if (old->tables[0].order == old->successor->tables[0].order) {
+    key_ = table_prefix(other_view->tables[0].number).append(key.substr(kTablePrefixBytes));
+  } else {
+    begin_key(other_view, 0, read_counted_row(value).row);
+    key_.append(key.substr(key.size() - kRowHashBytes));
+  }
+  const std::optional<std::string_view> other = file_->get(key_);
   const CountedRow own = read_counted_row(value);
   const int64_t count = other ? read_counted_row(*other).count : 0;
   if ((is_old ? count != own.count : !other) && !broken(Variant::kSwapWithoutDifference))
-    keep_change(static_cast<uint32_t>(view), {is_old ? own.count : 0, is_old ? count : own.count, own.row});
-  if (is_old) file_->erase(key);
+    keep_change(old->successor, {is_old ? own.count : 0, is_old ? count : own.count, own.row});
+  if (!is_old || former_) return;
+  note_for_copies(key, own.row, -own.count);
+  file_->erase(key);
 }
 
 StatusOr<bool> Writer::swap_step() {
   RS_RETURN_IF_ERROR(write_pending());
-  while (swapped_views_ < views_.size() && views_[swapped_views_].definition.replaces == 0) ++swapped_views_;
-  if (swapped_views_ == views_.size()) {
+  while (swapped_views_ < views_.size() && views_[swapped_views_]->successor == nullptr) ++swapped_views_;
+  // A difference that is too large to be kept need not be completed.
+  if (swapped_views_ == views_.size() || (former_ && !keeps_changes_)) {
     swapped_views_ = 0;
+    swap_phase_ = SwapPhase::kNewRows;
+    swap_from_.clear();
     is_replacing_ = false;
     return true;
   }
+  View* const old = views_[swapped_views_].get();
   const bool is_old = swap_phase_ == SwapPhase::kOldRows;
-  const std::string prefix = table_prefix((is_old ? views_.size() : 0) + swapped_views_, 0);
+  const std::string prefix = table_prefix((is_old ? old : old->successor)->tables[0].number);
   std::vector<std::pair<std::string, std::string>> entries;
   size_t bytes = 0;
   file_->scan(std::max(prefix, std::exchange(swap_from_, {})), [&](std::string_view key, std::string_view value) {
     if (!key.starts_with(prefix)) return false;
-    if (bytes >= kSnapshotStepBytes) swap_from_ = key;
+    if (bytes >= kSwapStepBytes) swap_from_ = key;
     if (swap_from_.empty()) bytes += entries.emplace_back(key, value).second.size() + key.size();
     return swap_from_.empty();
   });
-  for (const auto& [key, value] : entries) swap_row(swapped_views_, key, value);
+  for (const auto& [key, value] : entries) swap_row(old, key, value);
   store_piece();
   if (swap_from_.empty()) {
     swap_phase_ = is_old ? SwapPhase::kNewRows : SwapPhase::kOldRows;
@@ -336,7 +343,7 @@ StatusOr<bool> Writer::swap_step() {
 
 void Writer::store_piece() {
   if (!piece_.empty() && keeps_changes_) {
-    file_->put(change_key({header_.epoch, pieces_++}, piece_view_), piece_);
+    file_->put(change_key({header_.epoch, piece_view_->pieces++}, piece_view_->change_number), piece_);
     change_bytes_ += piece_.size();
     drop_old_changes();
   }
@@ -361,17 +368,23 @@ void Writer::drop_old_changes() {
 
 Status Writer::end_epoch(std::span<const size_t> stopped) {
   RS_RETURN_IF_ERROR(write_pending());
-  for (size_t view = 0; view < views_.size(); ++view)
-    if (views_[view].negative_rows != 0 && std::ranges::count(stopped, view) == 0)
+  for (size_t view = 0; view < header_.rows.size(); ++view)
+    if (views_[view]->negative_rows != 0 && std::ranges::count(stopped, view) == 0)
       return make_error(ErrorId::kNegativeCount,
-                        "a row was deleted from the view " + views_[view].definition.name + ", which does not have it",
+                        "a row was deleted from the view " + views_[view]->definition.name + ", which does not have it",
                         {{"next", "the source must insert each row before it deletes it, with the same values"}});
   return Ok();
 }
 
 Status Writer::commit() {
   unsaved_bytes_ = 0;
+  if (former_ && is_replacing_) {
+    file_->put(kHeaderKey, write_fields(former_header()));
+    return file_failure(file_->commit());
+  }
+  if (former_) drop_former_views();
   if (!definitions_.empty()) file_->put(kDefinitionsKey, std::exchange(definitions_, {}));
+  if (!description_.empty()) file_->put(kDescriptionKey, std::exchange(description_, {}));
   file_->put(kHeaderKey, write_fields(header_));
   return file_failure(file_->commit());
 }
@@ -385,26 +398,5 @@ Status Writer::show() {
   RS_RETURN_IF_ERROR(write_pending());
   if (std::exchange(has_changed_, false)) RS_RETURN_IF_ERROR(commit());
   return std::exchange(is_published_, true) ? Ok() : file_failure(file_->publish());
-}
-
-// The entries of a view's indexes follow its rows, and are skipped.
-StatusOr<bool> Writer::snapshot_step(const std::function<void(const Update&)>& take) {
-  RS_RETURN_IF_ERROR(write_pending());
-  std::string lines, next;
-  for (size_t view = 0; view < ids_.size() && next.empty(); ++view) {
-    const std::string prefix = table_prefix(view, 0), number = absl::StrCat(view, " ");
-    file_->scan(std::max(prefix, snapshot_from_), [&](std::string_view key, std::string_view value) {
-      if (!key.starts_with(prefix)) return false;
-      if (lines.size() >= kSnapshotStepBytes) next = key;
-      const CountedRow counted = read_counted_row(value);
-      if (next.empty())
-        lines.append(number).append(std::to_string(counted.count)).append(" ").append(counted.row).push_back('\n');
-      return next.empty();
-    });
-  }
-  RS_RETURN_IF_ERROR(file_failure(file_->status()));
-  take({header_.identity, header_.job_id, header_.epoch, header_.time_ns, header_.is_filled, true, false, ids_, lines});
-  snapshot_from_ = std::move(next);
-  return snapshot_from_.empty();
 }
 }  // namespace rs::views

@@ -3,10 +3,13 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "io/sorted_file.h"
@@ -14,6 +17,7 @@
 #include "views/definition.h"
 #include "views/fractions.h"
 #include "views/layout.h"
+#include "views/row_keys.h"
 
 namespace rs::views {
 // Rows of one epoch, or of a snapshot. It is what the task logs.
@@ -29,8 +33,14 @@ struct Update {
 void put_update(const Update& update, std::string* out);
 StatusOr<Update> read_update(std::string_view bytes);  // The result refers to the bytes. Errors: kStateDamaged.
 
+// True if the views that both lists have can keep their rows as they lie in the file. If the swap awaits an input, they
+// must also keep their indexes, because readers have the old definitions until then.
+bool can_redefine(const std::vector<Definition>& before, const std::vector<Definition>& after, bool awaits_input);
+
 class Writer {
  public:
+  class Copy;
+
   // REQUIRES: columns_of() accepts the definitions.
   Writer(const std::vector<Definition>& views, std::unique_ptr<io::SortedFile> file);
 
@@ -52,27 +62,46 @@ class Writer {
   Status end_epoch(std::span<const size_t> stopped = {});
   // Lets readers see all that has been applied. It must be whole epochs, and durable (V1).
   Status show();
-  // Passes on a few MiB of the rows as updates, and returns true if those were the last. Nothing is applied meanwhile.
-  StatusOr<bool> snapshot_step(const std::function<void(const Update&)>& take);
+
+  // V9: these build the new views and indexes of the next layout in tables that no reader knows (writer_change.cc).
+  // Each is called after show(), and before anything else is applied.
+  void stage(const std::vector<Definition>& next);
+  Status add_staged_rows(const Update& fill);  // REQUIRES: all its lines are those of new views.
+  StatusOr<bool> index_step();                 // It is quicker after most rows. Returns true once all are indexed.
+  void drop_staged();
+  // V10: makes these the views. Until the replacing ends, if one begins, commits show the former ones instead, of which
+  // only those that stay get changes. It does not touch the file, so any thread may call it.
+  // REQUIRES: can_redefine(), and index_step() has completed their new indexes.
+  void redefine(const std::vector<Definition>& views, std::string description);
+  bool has_former_views() const { return former_.has_value(); }
+  // Erases a few rows of the tables that are no longer used. Returns false if there were none.
+  bool erase_step();
+  Status commit();  // Readers see the result, and another thread can then use the file.
 
   const Header& header() const { return header_; }  // Its numbers of rows are exact after end_epoch() and show().
-  // For the lines of an epoch: the ids of the views, followed by those that they replace.
-  const std::vector<uint64_t>& ids() const { return ids_; }
 
  private:
+  struct Table {
+    std::vector<uint32_t> order;  // The columns of its keys.
+    uint32_t number = 0;
+    bool is_complete = true;  // Otherwise it is an index that index_step() is building.
+  };
   struct View {
+    explicit View(const Definition& of) : definition(of), keys(of) {}
     Definition definition;
-    std::vector<DataType> columns;
-    std::vector<std::vector<uint32_t>> orders;  // The columns of the rows' keys, and then those of each index.
-    std::deque<rows::JsonReader> readers = {};  // One for each column.
-    int64_t negative_rows = 0;
-    Fractions fractions{columns};
+    RowKeys keys;
+    std::vector<Table> tables;  // That of the rows, those of the definition's indexes, and then staged ones.
+    int64_t rows = 0, negative_rows = 0;
+    Fractions fractions{keys.columns()};
+    uint32_t pieces = 0;         // Of its changes in the current epoch.
+    View* successor = nullptr;   // It is set if this has the rows that another view replaces.
+    uint32_t change_number = 0;  // See Header.
   };
   struct Pending {
     unsigned __int128 head = 0;   // The first bytes of the key, which decide most comparisons.
     const char* bytes = nullptr;  // The key, followed by the row. An entry of an index has the row's key as its row.
     uint32_t key_bytes = 0, row_bytes = 0;
-    uint32_t view = 0;  // An index into ids_.
+    uint32_t view = 0;  // An index into views_.
     int64_t weight = 0;
 
     static Pending of(std::string_view key, std::string_view row, uint32_t view, int64_t weight, rows::Arena* arena);
@@ -81,43 +110,101 @@ class Writer {
   };
   enum class SwapPhase : uint8_t { kNewRows, kOldRows };
 
+  Status file_status() const;
   Status read_lines(const Update& update);
-  void keep_change(uint32_t view, const Change& change);
-  void swap_row(size_t view, std::string_view key, std::string_view value);
-  void begin_key(size_t view, size_t index, std::string_view row);
+  void keep_change(View* view, const Change& change);
+  void swap_row(View* old, std::string_view key, std::string_view value);
+  void begin_key(View* view, size_t table, std::string_view row);
+  Table new_table(std::vector<uint32_t> order);
+  void drop_tables(std::span<const Table> tables);
+  void take_tables(View* former, View* view);
+  void describe_views();
+  Header former_header() const;
+  void drop_former_views();
+  void begin_indexes();
+  Status scan_for_index(View* view, size_t table);
+  void write_staged_entries();
   Status write_pending();
   Status write_entries(std::vector<Pending>* entries, void (Writer::*write)(Pending*));
   size_t period_of_passes(std::span<const Pending> entries);
   Status write_index(size_t index);
   void change_row(Pending* change);
-  void report_fractions(uint32_t view);
+  void report_fractions(size_t place);
+  void note_for_copies(std::string_view key, std::string_view row, int64_t weight);
   void change_index(Pending* change);
   void store_piece();
   void drop_old_changes();
-  Status commit();
   Status commit_if_large();
 
-  std::deque<View> views_;
-  std::vector<uint64_t> ids_;
+  // First come those of the header, then those that they replace or that have been dropped, and then the staged ones.
+  std::vector<std::unique_ptr<View>> views_;
+  std::vector<bool> is_table_used_;     // By number.
+  std::deque<uint32_t> unused_tables_;  // They still have entries.
+  uint32_t last_change_number_ = 0;
+  std::vector<Copy*> copies_;
   const std::unique_ptr<io::SortedFile> file_;
-  std::string definitions_;  // The first commit stores them, because the file belongs to the thread that uses it first.
+  // The next commit stores these, because the file belongs to the thread that uses it first.
+  std::string definitions_, description_;
   Header header_;
   bool is_published_ = false, has_changed_ = true;
   uint64_t unsaved_bytes_ = 0;  // Of the entries that were written since the last commit.
 
   bool keeps_changes_ = false;  // Those of the current epoch.
   std::string piece_;           // Changes that are not in the file yet.
-  uint32_t piece_view_ = 0, pieces_ = 0;
+  View* piece_view_ = nullptr;
   uint64_t change_bytes_ = 0;  // Of all pieces in the file.
 
-  std::string snapshot_from_;  // The key at which a snapshot continues. It is empty between snapshots.
   bool is_replacing_ = false;
-  size_t swapped_views_ = 0;
+  size_t swapped_views_ = 0;  // An index into views_.
   SwapPhase swap_phase_ = SwapPhase::kNewRows;
   std::string swap_from_;
   std::vector<Pending> pending_;  // Changes that no subscriber gets wait here, so that many are written in one order.
   size_t pending_bytes_ = 0;
-  rows::Arena pending_arena_, value_arena_;
+  rows::Arena pending_arena_;
   std::string key_, value_;
+
+  struct Staging {
+    std::vector<Definition> views = {};
+    size_t first_view = 0;  // An index into views_.
+    bool has_begun_indexes = false;
+    std::string scan_from = {};  // The key of the next row for the first index that is not complete.
+    std::vector<std::pair<std::string, std::string>> entries = {};  // Of that index, with the keys of their rows.
+    bool is_scanned = false, is_sorted = false;
+  };
+  std::optional<Staging> staging_;
+
+  struct FormerViews {
+    Header header;
+    std::vector<uint64_t> ids;  // By the places in that header.
+  };
+  std::optional<FormerViews> former_;
+};
+
+// The rows of views after an epoch, while the writer applies later ones (E9). It must not outlive the writer.
+class Writer::Copy {
+ public:
+  // It has the views with these ids, or all and those that they replace. REQUIRES: no change is pending.
+  Copy(Writer* writer, const std::optional<std::vector<uint64_t>>& ids);
+  ~Copy();
+  Copy(const Copy&) = delete;
+  Copy& operator=(const Copy&) = delete;
+
+  // Passes on some hundred KiB of the rows as an update, and returns true if those were the last.
+  StatusOr<bool> step(const std::function<void(const Update&)>& take);
+
+ private:
+  friend class Writer;
+  struct LaterChange {
+    int64_t weight = 0;
+    std::string row;
+  };
+  void note_change(std::string_view key, std::string_view row, int64_t weight);
+  bool scan_table(const std::string& prefix, size_t number, std::string* lines);
+
+  Writer& writer_;
+  Update head_;
+  std::map<std::string, size_t, std::less<>> tables_;  // The prefixes of the unread ones, with an index into the ids.
+  std::string from_;                                   // The rows before this key have been read.
+  std::map<std::string, LaterChange, std::less<>> changes_;  // Those of the other rows since the copy was made.
 };
 }  // namespace rs::views

@@ -29,6 +29,19 @@ class Login:
         """Returns a psycopg connection, by default in autocommit mode."""
         return require("psycopg").connect(self.url(), **{"autocommit": True, **options})
 
+    def await_connection(self) -> Any:
+        """A job refuses connections while it starts."""
+        connections = []
+
+        def connects() -> Any:
+            try:
+                connections.append(self.connect())
+            except require("psycopg").OperationalError as error:
+                return str(error)
+            return True
+        eventually("the job accepts a connection", connects)
+        return connections[0]
+
     def rows(self, query: str, *parameters: Any) -> Any:
         """Returns the rows, or the SQLSTATE and the message of the error."""
         try:

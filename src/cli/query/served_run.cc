@@ -6,6 +6,7 @@
 #include "api/status_file.h"
 #include "base/error.h"
 #include "cli/run_ui/local_job.h"
+#include "embedded/held_state.h"
 #include "embedded/state_folder.h"
 #include "io/real/real.h"  // tidy-allow(halves): it takes the clock of a served run, which is never simulated.
 #include "serve/script_change.h"
@@ -13,6 +14,8 @@
 
 namespace rs {
 namespace {
+
+Status cancellation() { return update_refused("the update was cancelled"); }
 
 // While the job runs, the thread that controls it calls this object, and no other does.
 class ServedRun {
@@ -24,6 +27,7 @@ class ServedRun {
         backend_(backend),
         files_(backend.client.directory),
         watch_(watch) {
+    if (run_.state) run_.held_state = &held_;
     watch_.stops = [this] { return stops(); };
     watch_.observe = [this](const RunView& view) { observe(view); };
     watch_.planned = [this](const UpdateReport& update) { update_ = with_new_notes(update); };
@@ -38,17 +42,19 @@ class ServedRun {
       };
   }
 
+  ~ServedRun() { run_.held_state = nullptr; }
+
   StatusOr<RunReport> run() {
     for (;;) {
       update_ = {};
       StatusOr<RunReport> report = backend_.run(run_, watch_);
-      if (phase_ == Phase::kServing || has_caught_signal()) return report;
+      if (phase_ == Phase::kServing || phase_ == Phase::kFilling || has_caught_signal()) return report;
       if (phase_ == Phase::kStopping) {
         run_ = std::move(next_);
         phase_ = Phase::kUpdating;
         continue;
       }
-      answer(report.ok() || is_cancelled_ ? update_refused("the update was cancelled") : report.status());
+      answer(report.ok() || is_cancelled_ ? cancellation() : report.status());
       RS_ASSIGN_OR_RETURN(script, script_of_state(run_.state, files_));
       RS_ASSIGN_OR_RETURN(former, options_for({script}));
       run_ = std::move(former);
@@ -56,7 +62,7 @@ class ServedRun {
   }
 
  private:
-  enum class Phase : uint8_t { kServing, kStopping, kUpdating };
+  enum class Phase : uint8_t { kServing, kFilling, kStopping, kUpdating };
 
   void observe(const RunView& view) {
     if (view.is_last) return;
@@ -68,12 +74,19 @@ class ServedRun {
     if (phase_ == Phase::kStopping || is_cancelled_) return true;
     if (!has_served_) return false;
     const std::optional<serve::ScriptChange> change = serve::requested_change(run_.view_directory, files_);
-    if (phase_ == Phase::kUpdating) return is_cancelled_ = !change || change->id != id_;
-    if (!change || std::exchange(id_, change->id) == change->id) return false;
-    const StatusOr<UpdateReport> plan = prepare(*change);
-    if (!plan.ok() || change->only_plans || plan->changes.empty()) return answer(plan), false;
-    phase_ = Phase::kStopping;
-    return true;
+    const bool is_wanted = change && change->id == id_ && !change->is_cancelled;
+    if (phase_ == Phase::kUpdating) return is_cancelled_ = !is_wanted;
+    if (phase_ == Phase::kFilling && !is_wanted) answer(cancellation());
+    if (change && std::exchange(id_, change->id) != change->id) {
+      const StatusOr<UpdateReport> plan = change->is_cancelled ? cancellation() : prepare(*change);
+      if (!plan.ok() || change->only_plans || plan->changes.empty()) return answer(plan), false;
+      phase_ = Phase::kFilling;
+    }
+    if (phase_ != Phase::kFilling || has_caught_signal()) return false;
+    const StatusOr<bool> is_ready = is_ready_for_update(next_);
+    if (!is_ready.ok()) return answer(is_ready.status()), false;
+    if (*is_ready) phase_ = Phase::kStopping;
+    return *is_ready;
   }
 
   // What can be refused is refused here, while the job goes on.
@@ -84,7 +97,7 @@ class ServedRun {
     next_ = std::move(next);
     new_notes_ = next_.job.notes;
     std::erase_if(new_notes_, [this](const std::string& note) { return std::ranges::count(run_.job.notes, note) > 0; });
-    RS_ASSIGN_OR_RETURN(update, describe_update(next_, change.only_plans));
+    RS_ASSIGN_OR_RETURN(update, change.only_plans ? describe_update(next_, true) : begin_update(next_));
     return with_new_notes(std::move(update));
   }
 
@@ -105,10 +118,12 @@ class ServedRun {
     options.connect = run_.connect;
     options.view_directory = run_.view_directory;
     options.children = run_.children;
+    options.held_state = run_.held_state;
     return std::move(options);
   }
 
   void answer(const StatusOr<UpdateReport>& outcome) {
+    if (phase_ == Phase::kFilling) held_.cancel_update();
     serve::answer_change(run_.view_directory, id_, outcome, files_);
     phase_ = Phase::kServing;
     is_cancelled_ = false;
@@ -120,6 +135,7 @@ class ServedRun {
   const Backend& backend_;
   io::Directory* const files_;
   RunWatch watch_;
+  HeldState held_{true};
   const std::unique_ptr<io::Clock> clock_ = io::real_clock();
   std::optional<LocalJob> job_;
   StatusFileWriter status_file_;

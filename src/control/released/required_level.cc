@@ -78,7 +78,7 @@ uint32_t revision_number(const JobSpec& job, uint32_t level) {
 uint32_t required_level(const SubmittedJob& job) {
   if (job.graph.revision > kRevision050 || has_circuit(job.graph) || !job.former_circuits.empty() ||
       job.graph.isolates_failures || job.graph.backlog_bytes > 0 ||
-      std::ranges::any_of(job.graph.tasks, keeps_backlog) || !slot_uses(job.graph).empty())
+      std::ranges::any_of(job.graph.tasks, keeps_backlog) || !job.graph.slot_uses.empty())
     return kLevel060;
   for (const std::vector<TaskId> starts = group_starts(job.graph); const uint32_t group : job.filled)
     if (fill_replaces_state(job.graph.tasks[starts.at(group).value])) return kLevel060;

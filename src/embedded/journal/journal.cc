@@ -212,6 +212,39 @@ Status Journal::carry() {
   return Ok();
 }
 
+Status Journal::write_waiting() {
+  while (queue_.waiting())
+    if (const StatusOr<bool> more = advance(); !more.ok()) queue_.fail(more.status());
+  return queue_.status();
+}
+
+Status Journal::sync() {
+  const auto turn = queue_.writer_turn();
+  return write_waiting();
+}
+
+StatusOr<std::string> Journal::first_record(TaskId task, size_t most_bytes) {
+  const auto turn = queue_.writer_turn();
+  const journal::TaskRow row = queue_.row_of(task);
+  const std::optional<Slot> slot = row.before < row.end ? queue_.slot_of(task, row.before) : std::nullopt;
+  if (!slot || slot->bytes > most_bytes) return "";
+  return RecordReader(deps_.directory, deps_.folder).read(*slot);
+}
+
+// The next start has a higher number than any segment, so a new segment gives this one further incarnations.
+StatusOr<Incarnation> Journal::take_incarnations() {
+  constexpr int kStartShift = 20;
+  const auto turn = queue_.writer_turn();
+  if (incarnations_ == uint64_t{1} << kStartShift) {
+    RS_RETURN_IF_ERROR(queue_.status());
+    if (const Status begun = make_room(options_.segment_bytes); !begun.ok()) queue_.fail(begun);
+    RS_RETURN_IF_ERROR(queue_.status());
+    start_number_ = writer_.number();
+    incarnations_ = 0;
+  }
+  return Incarnation((start_number_ << kStartShift) + std::exchange(incarnations_, incarnations_ + kIncarnationBlock));
+}
+
 // Fences first, so that nothing is appended by the old writer from here on; what it had appended is written, and is
 // part of what the new one finds.
 StatusOr<std::unique_ptr<Log>> Journal::open(TaskId task, Incarnation writer, LogContents* contents,
@@ -219,12 +252,8 @@ StatusOr<std::unique_ptr<Log>> Journal::open(TaskId task, Incarnation writer, Lo
   auto turn = queue_.writer_turn();
   auto log = queue_.fence(task, writer, std::move(woken));
   if (!log.ok()) return log.status();
-  while (queue_.waiting()) {
-    auto more = advance();
-    if (more.ok()) continue;
-    queue_.fail(more.status());
-    return more.status();
-  }
+  RS_RETURN_IF_ERROR(write_waiting());
+  if (contents->skips_records) return log;
   // At a start all tasks read at once: what is durable does not move, but for a rest that is carried away meanwhile,
   // which is read again where it stands then.
   TaskIndex index = queue_.view(task);

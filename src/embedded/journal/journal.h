@@ -51,7 +51,14 @@ class Journal final : public io::Loop, public LogStore {
   io::Wake step() override;
   StatusOr<std::unique_ptr<Log>> open(TaskId task, Incarnation writer, LogContents* contents,
                                       std::function<void()> woken) override;
-  void close();  // the loop is done when what was appended is durable
+  void close();   // the loop is done when what was appended is durable
+  Status sync();  // Returns when what was appended is durable.
+  journal::TaskRow row_of(TaskId task) { return queue_.row_of(task); }  // It counts only the durable records.
+  // Returns the first record of a log, or nothing if that has none or a longer one.
+  StatusOr<std::string> first_record(TaskId task, size_t most_bytes);
+  // Returns the first of kIncarnationBlock incarnations that are higher than all earlier ones of this state.
+  static constexpr uint64_t kIncarnationBlock = 1U << 12;
+  StatusOr<Incarnation> take_incarnations();
   Status status() const { return queue_.status(); }
   JournalCounts counts();
   std::vector<TaskId> tasks() const { return queue_.tasks(); }  // that have records
@@ -62,6 +69,7 @@ class Journal final : public io::Loop, public LogStore {
   Journal(const JournalDeps& deps, const JournalOptions& options, uint64_t state);
   Status begin(journal::Recovered recovered);
   StatusOr<bool> advance();  // whether there is more to do
+  Status write_waiting();
   Status commit_waiting(journal::Batch first, bool has_more);
   StatusOr<journal::Place> commit(std::string group);
   Status make_room(uint64_t group_bytes);
@@ -76,7 +84,8 @@ class Journal final : public io::Loop, public LogStore {
   journal::SegmentWriter writer_;
   uint64_t first_ = 0;  // oldest segment on disk
   uint64_t start_number_ = 0;
-  bool marked_ = true;  // a mark behind the last commit is written
+  uint64_t incarnations_ = 0;  // Those that have been taken with that number.
+  bool marked_ = true;         // a mark behind the last commit is written
   JournalCounts counts_;
 };
 }  // namespace rs

@@ -219,6 +219,11 @@ void CommitQueue::fail(const Status& status) {
     if (m.session && m.session->woken) m.session->woken();
 }
 
+TaskRow CommitQueue::row_of(TaskId task) {
+  std::lock_guard lock(mutex_);
+  return member(task).index->row;
+}
+
 TaskIndex CommitQueue::view(TaskId task) const {
   std::lock_guard lock(mutex_);
   return *members_.at(task).index;

@@ -76,6 +76,7 @@ class CommitQueue {
   std::vector<std::string> table() const;
   std::vector<TaskId> tasks() const;  // that have records
 
+  TaskRow row_of(TaskId task);
   TaskIndex view(TaskId task) const;                                  // a copy
   std::optional<Slot> slot_of(TaskId task, uint64_t position) const;  // None if the record has been trimmed.
   std::vector<LiveRecord> live_records(uint64_t segment) const;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <set>
-#include <span>
 
 #include "base/check.h"
 #include "base/error.h"
@@ -13,29 +12,25 @@ namespace rs {
 namespace {
 constexpr uint64_t kCircuitPartBytes = 4U << 20;  // The changes are logged when they reach this size.
 
-using CircuitMembers = std::span<const std::unique_ptr<CircuitMember>>;
-
-CircuitMember* find_member(CircuitMembers members, TaskId id) {
-  const auto found = std::ranges::lower_bound(members, id, {}, &CircuitMember::id);
-  return found != members.end() && (*found)->id() == id ? found->get() : nullptr;
-}
-
-// The states of all members. A payload belongs to one member, and counts as one entry.
+// The states of all members, or copies of them. A payload belongs to one member, and counts as one entry.
 class CircuitState final : public AggregateState {
  public:
-  explicit CircuitState(CircuitMembers members) : members_(members) {}
+  using States = std::map<TaskId, std::shared_ptr<AggregateState>>;
+  explicit CircuitState(States states) : states_(std::move(states)), next_(states_.begin()) {}
 
   Status fold(std::string_view bytes) override {
+    if (bytes.empty()) return Ok();  // It was that of a member that an update has removed.
     RS_ASSIGN_OR_RETURN(payload, decode_member_payload(bytes));
-    CircuitMember* const member = find_member(members_, payload.member);
-    if (member == nullptr) return make_error(ErrorId::kStateDamaged, "the log of a circuit names an unknown operator");
-    return member->state()->fold(payload.entries);
+    const auto state = states_.find(payload.member);
+    if (state == states_.end())
+      return make_error(ErrorId::kStateDamaged, "the log of a circuit names an unknown operator");
+    return state->second->fold(payload.entries);
   }
   StatusOr<bool> snapshot_step(const Groups& sink) override {
-    CircuitMember& member = *members_[next_];
-    RS_ASSIGN_OR_RETURN(is_done, member_snapshot_step(member.id(), member.state(), sink));
-    if (is_done) next_ = (next_ + 1) % members_.size();
-    return is_done && next_ == 0;
+    RS_ASSIGN_OR_RETURN(is_done, member_snapshot_step(next_->first, next_->second.get(), sink));
+    if (!is_done || ++next_ != states_.end()) return false;
+    next_ = states_.begin();
+    return true;
   }
   size_t entry_bytes(std::string_view payload) const override { return payload.size(); }
   size_t keys() const override { return sum(&AggregateState::keys); }
@@ -51,12 +46,12 @@ class CircuitState final : public AggregateState {
  private:
   size_t sum(size_t (AggregateState::*measure)() const) const {
     size_t total = 0;
-    for (const auto& member : members_) total += (member->state()->*measure)();
+    for (const auto& [member, state] : states_) total += (state.get()->*measure)();
     return total;
   }
 
-  const CircuitMembers members_;
-  size_t next_ = 0;  // The member whose state a snapshot is at.
+  const States states_;
+  States::const_iterator next_;  // The member whose state a snapshot is at.
 };
 }  // namespace
 
@@ -71,10 +66,15 @@ Circuit::Circuit(const Graph& graph, const Host& host) : graph_(graph), host_(ho
   }
   for (const auto& member : members_) connect(member.get());
   for (const ChannelId channel : host.spec.in) inputs_.push_back(input_of(channel));
-  state_ = std::make_unique<CircuitState>(members_);
+  CircuitState::States states;
+  for (const auto& member : members_) states[member->id()] = {member->state(), [](AggregateState*) {}};
+  state_ = std::make_unique<CircuitState>(std::move(states));
 }
 
-CircuitMember* Circuit::find(TaskId id) const { return find_member(members_, id); }
+CircuitMember* Circuit::find(TaskId id) const {
+  const auto found = std::ranges::lower_bound(members_, id, {}, &CircuitMember::id);
+  return found != members_.end() && (*found)->id() == id ? found->get() : nullptr;
+}
 
 // The member is null for the sink of a view, which gets no lines.
 Circuit::Input Circuit::input_of(ChannelId channel) const {
@@ -102,7 +102,7 @@ void Circuit::connect(CircuitMember* member) {
   }
 }
 
-Status Circuit::take_over(Incarnation reader, const std::function<void()>& woken, Spool* spool) {
+Status Circuit::load_former_states(Incarnation reader, const std::function<void()>& woken, Spool* spool) {
   if (!take_over_) take_over_ = std::make_unique<TakeOver>(CircuitLogs(host_.world.logs, reader, woken, spool));
   for (TakeOver& progress = *take_over_; progress.member < members_.size(); ++progress.member) {
     CircuitMember& member = *members_[progress.member];
@@ -114,6 +114,37 @@ Status Circuit::take_over(Incarnation reader, const std::function<void()>& woken
   take_over_.reset();
   return Ok();
 }
+
+std::unique_ptr<AggregateState> Circuit::copy_state() {
+  CircuitState::States copies;
+  for (const auto& member : members_)
+    if ((copies[member->id()] = member->work()->copy_state()) == nullptr) return nullptr;
+  return std::make_unique<CircuitState>(std::move(copies));
+}
+
+bool Circuit::suspend() {
+  return std::ranges::all_of(members_, [](const auto& member) { return member->work()->suspend(); });
+}
+
+void Circuit::release_operators(std::map<TaskId, KeptOperator>* kept) {
+  for (const auto& member : members_)
+    (*kept)[member->id()] = {.spec = graph_.tasks[member->id().value].fold, .work = member->release_work()};
+}
+
+std::vector<StoredPtr> Circuit::take_operators(std::map<TaskId, KeptOperator>* kept) {
+  std::vector<StoredPtr> payloads;
+  for (const auto& member : members_) {
+    const auto former = kept->extract(member->id());
+    if (former.empty()) continue;
+    member->work()->take_over(former.mapped().work.get());
+    for (const std::string& entries : former.mapped().entries)
+      payloads.push_back(stored_in_memory(encode_member_payload({member->id(), entries})));
+  }
+  return payloads;
+}
+
+// Only the operator of the views has such work, and it is the last member.
+Status Circuit::between_epochs(io::Wake* wake) { return members_.back()->work()->between_epochs(wake); }
 
 Chain* Circuit::chain(TaskId member, size_t number) {
   CircuitMember* const found = find(member);

@@ -12,6 +12,7 @@
 
 #include "engine/circuit/member.h"
 #include "engine/log/circuit_log.h"
+#include "engine/task/kept_layout.h"
 #include "engine/task/transport.h"
 
 namespace rs {
@@ -28,7 +29,11 @@ class Circuit final : public StatefulOperator {
   Circuit(const Graph& graph, const Host& host);
 
   // Folds what each member had in the former layout into its state. kUnavailable: call again when woken.
-  Status take_over(Incarnation reader, const std::function<void()>& woken, Spool* spool);
+  Status load_former_states(Incarnation reader, const std::function<void()>& woken, Spool* spool);
+  // V10: the first leaves the circuit without operators. The second returns the payloads that it must still fold.
+  void release_operators(std::map<TaskId, KeptOperator>* kept);
+  std::vector<StoredPtr> take_operators(std::map<TaskId, KeptOperator>* kept);
+  StatefulOperator* member(TaskId id) { return find(id)->work(); }
   Chain* chain(TaskId member, size_t number);  // By chain_number(). Null if there is no such chain.
   const TaskCounters& counters(TaskId member) const;
   // Returns the time since the last call that the counters of other members than the last have got.
@@ -44,6 +49,9 @@ class Circuit final : public StatefulOperator {
   AggregateState* state() override { return state_.get(); }
   bool finals_follow_from_state() const override { return false; }
   Deadline deadline(const TimeProgress& progress) override;
+  Status between_epochs(io::Wake* wake) override;
+  std::unique_ptr<AggregateState> copy_state() override;
+  bool suspend() override;
 
  private:
   struct Input {

@@ -27,6 +27,7 @@ class CircuitMember final : ChunkSink {
 
   TaskId id() const { return id_; }
   StatefulOperator* work() { return work_.get(); }
+  std::unique_ptr<StatefulOperator> release_work() { return std::move(work_); }  // It can then only be destroyed.
   AggregateState* state() { return work_->state(); }
   Chain* chain(size_t number) { return number == 0 ? &chain_ : router_.fork_chain(number); }
   Deadline deadline();
@@ -56,7 +57,7 @@ class CircuitMember final : ChunkSink {
   Spool spool_;
   ChunkRouter router_;
   Chain chain_;
-  const std::unique_ptr<StatefulOperator> work_;
+  std::unique_ptr<StatefulOperator> work_;
   std::vector<Receiver> receivers_;
   std::vector<size_t> output_of_;  // For each out-channel, the index of its OutputSpec.
   std::deque<std::pair<size_t, Chunk>> input_;

@@ -75,6 +75,18 @@ class ErrorKeeper final : public StatefulOperator {
   std::string row_error() const override { return inner_->row_error(); }
   std::vector<ResultSymptoms> results() const override { return inner_->results(); }
 
+  StatefulOperator* inner() override { return inner_.get(); }
+  std::unique_ptr<AggregateState> copy_state() override {
+    std::unique_ptr<AggregateState> copy = inner_->copy_state();
+    return copy != nullptr ? state_.copy_with(std::move(copy)) : nullptr;
+  }
+  void record_results(std::string* to) override { inner_->record_results(to); }
+  bool suspend() override { return !state_.errors().has_stop() && inner_->suspend(); }
+  void take_over(StatefulOperator* former) override {
+    inner_->take_over(former->inner());
+    state_.take_over(&dynamic_cast<ErrorKeeper&>(*former).state_, inner_->state());
+  }
+
  private:
   Status take(const Chunk& chunk) {
     if (chunk.kind == PayloadKind::kErrors) {

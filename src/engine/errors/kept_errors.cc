@@ -109,6 +109,20 @@ bool KeptErrors::share_with(AggregateState* empty) {
   return true;
 }
 
+std::unique_ptr<AggregateState> KeptErrors::copy_with(std::unique_ptr<AggregateState> copy_of_inner) const {
+  auto copy = std::make_unique<KeptErrors>(std::move(copy_of_inner));
+  copy->errors_ = errors_;
+  copy->lines_ = lines_;
+  return copy;
+}
+
+void KeptErrors::take_over(KeptErrors* former, AggregateState* inner) {
+  inner_ = inner;
+  errors_ = std::move(former->errors_);
+  lines_ = std::move(former->lines_);
+  std::erase_if(lines_, [this](const auto& lines) { return std::ranges::count(result_ids_, lines.first) == 0; });
+}
+
 size_t KeptErrors::entry_bytes(std::string_view payload) const {
   if (!is_own(payload)) return inner_->entry_bytes(payload);
   ByteReader in(payload);

@@ -57,6 +57,10 @@ class KeptErrors final : public AggregateState {
   RowErrors& errors() { return errors_; }
   const FailedLines& lines_of(uint64_t result) { return lines_[result]; }
 
+  std::unique_ptr<AggregateState> copy_with(std::unique_ptr<AggregateState> copy_of_inner) const;
+  // It takes the errors and the lines of its own results. `inner` is what its operator has taken over.
+  void take_over(KeptErrors* former, AggregateState* inner);
+
   Status fold(std::string_view payload) override;
   StatusOr<bool> snapshot_step(const Groups& sink) override;
   void snapshot(const Groups& sink) const override;
@@ -79,7 +83,7 @@ class KeptErrors final : public AggregateState {
   void put_own_entries(const Groups& sink) const;
 
   const std::unique_ptr<AggregateState> owned_;
-  AggregateState* const inner_;
+  AggregateState* inner_;
   const std::vector<uint64_t> result_ids_;
   RowErrors errors_;
   std::map<uint64_t, FailedLines> lines_;

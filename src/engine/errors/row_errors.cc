@@ -63,6 +63,12 @@ void RowErrors::add(const RowErrors& changes) {
   for (const auto& [key, change] : changes.counts_) add_count(key, change);
 }
 
+RowErrors RowErrors::changes_since(const RowErrors& earlier) const {
+  RowErrors changes = *this;
+  for (const auto& [key, count] : earlier.counts_) changes.add_count(key, {.rows = -count.rows});
+  return changes;
+}
+
 RowErrors RowErrors::apply(const RowErrors& changes) {
   RowErrors effect;
   for (auto [key, change] : changes.counts_) {

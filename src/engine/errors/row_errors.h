@@ -27,6 +27,7 @@ class RowErrors {
   void add_stop(const Status& error);
   bool has_stop() const;
   void add(const RowErrors& changes);
+  RowErrors changes_since(const RowErrors& earlier) const;
   // Adds the sum of an epoch's changes, and returns those that had an effect. No count falls below zero, because a
   // quarantine takes an insertion whose deletion still arrives here.
   RowErrors apply(const RowErrors& changes);

@@ -69,6 +69,7 @@ StatusOr<std::vector<StoredPtr>> CircuitLogs::entries_of(const FormerStage& stag
   std::deque<StoredPtr>& undivided = *log.undivided;
   for (size_t bytes = 0; !undivided.empty() && bytes < kDividingStepBytes; undivided.pop_front()) {
     RS_ASSIGN_OR_RETURN(whole, undivided.front()->read());
+    if (whole->empty()) continue;
     RS_ASSIGN_OR_RETURN(payload, decode_member_payload(*whole));
     log.entries[payload.member].push_back(std::make_shared<MemberEntries>(undivided.front(), payload.entries.size()));
     bytes += whole->size();

@@ -47,6 +47,7 @@ struct LogContents {
   // store behind a network needs the second for that.
   bool may_stay_on_disk = false;
   Spool* spool = nullptr;
+  bool skips_records = false;  // The caller knows what the log holds, so `records` may stay empty.
 };
 
 class LogStore {

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "engine/log/continued_snapshots.h"
 #include "format/text/field.h"
 
 namespace rs {
@@ -283,6 +284,9 @@ void SectionWriter::group(KeyGroup group, std::string_view payload) {
   hash_ += hash64(body);
   section(Section::kGroup, body);
 }
+void SectionWriter::continued(const std::optional<MemberIds>& members) {
+  section(Section::kContinued, encode_continued(members));
+}
 void SectionWriter::snapshot(SnapshotRecord record) {
   std::string body;
   put_varint(&body, record.epoch.value);
@@ -371,6 +375,7 @@ class HistoryReader::Sections {
     }
     return Ok();
   }
+  bool lacks_state() const { return continued_.lacks_state(); }
   TaskHistory take_history() { return std::move(history_); }
 
  private:
@@ -453,7 +458,10 @@ class HistoryReader::Sections {
     switch (kind) {
       case Section::kSnapshotBegin:
         snapshot_ = LoggedSnapshot{.position = position}, hash_ = 0;
+        continued_.begin_snapshot();
         return true;
+      case Section::kContinued:
+        return continued_.take_section(body);
       case Section::kGroup: {
         hash_ += hash64(body);
         in.varint();
@@ -469,7 +477,7 @@ class HistoryReader::Sections {
         record.inbox = get_inbox(&in);
         record.time = get_time(&in);
         bool whole = in.ok() && in.done() && record.groups == snapshot_.groups.size() && record.hash == hash_;
-        if (whole) history_.snapshot = std::move(snapshot_);
+        if (whole) continued_.add(std::move(snapshot_), &history_);
         snapshot_ = {};
         return whole;
       }
@@ -530,6 +538,7 @@ class HistoryReader::Sections {
   TaskHistory history_;
   LoggedEpoch open_;
   LoggedSnapshot snapshot_;
+  ContinuedSnapshots continued_;
   uint64_t sections_ = 0, hash_ = 0;
 };
 
@@ -559,7 +568,11 @@ StatusOr<bool> HistoryReader::step() {
     bytes += from_disk->size();
     RS_RETURN_IF_ERROR(sections_->read(record, *from_disk));
   }
-  return next_ == contents_.records.size();
+  if (next_ < contents_.records.size()) return false;
+  if (sections_->lacks_state())
+    return make_error(ErrorId::kStateDamaged,
+                      "the log of a task continues that of an earlier layout, which is missing");
+  return true;
 }
 
 TaskHistory HistoryReader::take() {

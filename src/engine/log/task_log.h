@@ -38,6 +38,8 @@ enum class Section : uint8_t {
   kSeal = 17,            // SealRecord (E12c); stands alone.
   kRejected = 18,        // RejectedRecord (E21); stands alone.
   kFilteredSource = 19,  // The key filters of a SourceRecord, then the body of kTimedSource.
+  kContinued = 20,       // The open snapshot begins with the state that the log holds before it (V10).
+  kLink = 21,            // The log continues another one. Its store removes this record (embedded/linked_log.h).
 };
 
 // An operator in event time fires timers beyond its watermark during a pause, and earlier rows are then late (T5).
@@ -102,6 +104,9 @@ struct SnapshotRecord {
   InboxState inbox;
   std::optional<TimeRecord> time = {};
 };
+// The ids that the members of a circuit have in the next layout. Those that it removes are left out.
+using MemberIds = std::map<TaskId, TaskId>;
+
 struct SyncedRecord {
   uint64_t offset = 0;  // the output is durable up to here, which is the end of inbox.last
   uint64_t tuples = 0;
@@ -157,6 +162,7 @@ class SectionWriter {
   void counted(const CountedRecord& record);
   void snapshot_begin();
   void group(KeyGroup group, std::string_view payload);
+  void continued(const std::optional<MemberIds>& members);  // Only a circuit has them.
   void snapshot(SnapshotRecord record);
   void synced(const SyncedRecord& record);
   void final(const FinalRecord& record);
@@ -194,8 +200,8 @@ struct LoggedRejected {
 };
 struct LoggedSnapshot {
   SnapshotRecord record;
-  uint64_t position = 0;  // of its first record
-  std::vector<StoredPtr> groups;
+  uint64_t position = 0;          // of its first record
+  std::vector<StoredPtr> groups;  // One is empty if it was that of a member that an update has removed.
 };
 
 // All that a log says, in order; of snapshots and sync marks the last.

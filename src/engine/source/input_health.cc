@@ -57,8 +57,7 @@ bool InputHealth::can_stop(const std::vector<Failure>& failures) const {
     slots |= separate_->companions_of(failure.input);
   }
   uint64_t stopped = 0;
-  for (size_t input = 0; input < (graph_.input_slots.empty() ? graph_.inputs() : slots_of_inputs(graph_).size());
-       ++input)
+  for (size_t input = 0; input < (graph_.input_slots.empty() ? graph_.inputs() : graph_.input_slots.size()); ++input)
     if ((slots & bit_of(slot_of_input(graph_, input))) != 0) stopped |= bit_of(input);
   return graph_.result_inputs.empty() ||
          std::ranges::any_of(graph_.result_inputs, [stopped](uint64_t inputs) { return (inputs & stopped) == 0; });

@@ -3,16 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
-
 namespace rs {
 namespace {
-
-constexpr size_t kSlotUseNumbers = 2 * kMaxInputs;
-
-std::span<const uint32_t> slot_use_numbers(const Graph& graph) {
-  return std::span(graph.input_slots).last(graph.input_slots.size() > kSlotUseNumbers ? kSlotUseNumbers : 0);
-}
 
 void move_chains(const Graph& graph, TaskSpec* task) {
   std::vector<std::vector<OperatorSpecPtr>> chains(slot_count(graph));
@@ -27,28 +19,6 @@ void move_chains(const Graph& graph, TaskSpec* task) {
 
 }  // namespace
 
-std::span<const uint32_t> slots_of_inputs(const Graph& graph) {
-  return std::span(graph.input_slots).first(graph.input_slots.size() - slot_use_numbers(graph).size());
-}
-
-std::vector<SlotUse> slot_uses(const Graph& graph) {
-  const std::span<const uint32_t> numbers = slot_use_numbers(graph);
-  std::vector<SlotUse> uses;
-  for (size_t i = 0; i < numbers.size(); i += 2) uses.push_back({numbers[i], numbers[i + 1]});
-  return uses;
-}
-
-void set_slot_uses(std::span<const SlotUse> uses, Graph* graph) {
-  RS_CHECK(uses.empty() || (uses.size() == kMaxInputs && !graph->input_slots.empty()), "all slots have been used");
-  graph->input_slots.resize(slots_of_inputs(*graph).size());
-  for (const SlotUse& use : uses) graph->input_slots.insert(graph->input_slots.end(), {use.generation, use.place});
-}
-
-uint32_t generation_of_slot(const Graph& graph, size_t slot) {
-  const std::span<const uint32_t> numbers = slot_use_numbers(graph);
-  return numbers.empty() ? 0 : numbers[2 * slot];
-}
-
 std::set<uint32_t> new_slots(const Graph& before, const Graph& after) {
   std::set<uint32_t> slots;
   for (size_t input = 0; input < after.inputs(); ++input) slots.insert(slot_of_input(after, input));
@@ -60,7 +30,7 @@ Graph in_slot_order(Graph graph) {
   if (graph.input_slots.empty()) return graph;
   for (const TaskId source : graph.sources) move_chains(graph, &graph.tasks[source.value]);
   graph.joined.insert(graph.joined.begin(), {graph.source, graph.files, graph.find_logs});
-  const std::span<const uint32_t> slots = slots_of_inputs(graph);
+  const std::vector<uint32_t>& slots = graph.input_slots;
   std::vector<JoinedInput> inputs;
   for (auto dropped = graph.dropped_inputs.begin();
        inputs.size() < graph.joined.size() + graph.dropped_inputs.size();) {

@@ -29,7 +29,7 @@ std::optional<JoinedPosition> decode_joined_position(std::string_view bytes) {
 }
 
 Status forget_former_inputs(const Graph& graph, std::span<LoggedSource> records) {
-  if (slot_uses(graph).empty()) return Ok();
+  if (graph.slot_uses.empty()) return Ok();
   for (LoggedSource& logged : records) {
     SourceRecord& record = logged.record;
     const std::optional<JoinedPosition> position = decode_joined_position(record.position);

@@ -22,7 +22,7 @@ TEST(JoinedPosition, RecordsLoseOnlyWhatFormerInputsHaveLeft) {
   std::vector<SlotUse> uses(kMaxInputs);
   uses[1].generation = 2;
   uses[2].generation = 1;
-  set_slot_uses(uses, &graph);
+  graph.slot_uses = uses;
   std::vector records = {record_of_three_inputs({}), record_of_three_inputs({0, 1, 1}),
                          record_of_three_inputs({0, 2, 1})};
   ASSERT_TRUE(forget_former_inputs(graph, records).ok());

@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/status.h"
@@ -25,6 +26,7 @@ struct ScratchOptions {
   bool is_default = false;             // The user has set no limit.
   // Creates the file for the task that keeps the job's views. If it is null, they are kept in memory and not shown.
   std::function<StatusOr<std::unique_ptr<io::SortedFile>>()> create_view_file = nullptr;
+  std::string script_description = {};  // Unless it is empty, it replaces that in a file that is taken over (V10).
 };
 
 class Scratch {
@@ -61,6 +63,7 @@ class Scratch {
   uint64_t process_bytes() const { return options_.process_bytes; }
   bool has_spilled_state() const { return has_spilled_state_; }  // Some holder has had to give memory back.
   const ScratchOptions& options() const { return options_; }
+  void set_options(ScratchOptions options) { options_ = std::move(options); }  // For the task of the next layout.
   bool has_default_limit() const { return options_.is_default; }
   uint64_t held_bytes() const { return held_; }
   uint64_t spilled_bytes() const { return spilled_; }  // The present size of all ScratchFiles.
@@ -73,7 +76,7 @@ class Scratch {
   StatusOr<uint32_t> take_extent();
   void release_extents(std::span<const uint32_t> extents);
 
-  const ScratchOptions options_;
+  ScratchOptions options_;
   std::vector<Holder*> holders_;
   uint64_t held_ = 0, spilled_ = 0, written_ = 0;
   std::unique_ptr<io::File> file_;  // It is open while any extent is in use.

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/variants.h"
+#include "engine/spill/copy_cursor.h"
 #include "engine/spill/node_table.h"
 #include "engine/spill/run_set.h"
 
@@ -15,7 +16,8 @@ namespace rs {
 namespace {
 constexpr uint64_t kTimeSignBit = uint64_t{1} << 63;  // Flipping it keeps the order of times as unsigned ranks.
 constexpr size_t kScanStepBytes = 2u << 20;
-constexpr size_t kNodesAhead = 8;  // Nodes are prefetched so many places ahead.
+constexpr size_t kCopyStepBytes = 512U << 10;  // Epochs wait while a copy is scanned, so its steps are shorter.
+constexpr size_t kNodesAhead = 8;              // Nodes are prefetched so many places ahead.
 }  // namespace
 
 class StateStore::Body final : private Scratch::Holder {
@@ -24,6 +26,10 @@ class StateStore::Body final : private Scratch::Holder {
       : Holder(scratch),
         runs_(scratch, spill::RunSet::Use::kLookups),
         timer_runs_(scratch, spill::RunSet::Use::kScans) {}
+  ~Body() override {
+    complete_copies();
+    leave_original();
+  }
 
   void prefetch(std::span<const Key> keys) const;
   std::optional<Entry> get(const Key& key);
@@ -42,6 +48,7 @@ class StateStore::Body final : private Scratch::Holder {
     empty->status_ = write_table();
     runs_.share_with(&empty->runs_);
   }
+  void copy_to(Body* empty);
   Status make_room();
   size_t keys() const { return table_.size() + runs_.records(); }
   size_t bytes() const { return table_.bytes() + timers_.capacity() * sizeof(Timer) + runs_.index_bytes(); }
@@ -72,6 +79,15 @@ class StateStore::Body final : private Scratch::Holder {
   Status spill() override;
   Status write_table();
   Status write_timers(std::vector<Slot> slots);
+  void save_for_copies(const Key& key) {
+    if (!copies_.empty()) [[unlikely]]
+      save(key);
+  }
+  void save(const Key& key);
+  void complete_copies();
+  void leave_original();
+  bool has_passed(uint64_t hash) const { return cursor_ && cursor_->has_passed(hash); }
+  bool scan_original_step(const std::function<void(const Entry&)>& visit);
   void report_bytes() { hold(bytes() + table_.reserve_bytes()); }
 
   spill::NodeTable table_;
@@ -85,7 +101,73 @@ class StateStore::Body final : private Scratch::Holder {
   std::optional<Scan> scan_;
   std::string value_;
   Status status_;
+  // A copy reads the table of its original, except for the keys in its own table, which have changed since. If the
+  // original spills, the copy shares that run instead.
+  std::vector<Body*> copies_;
+  Body* original_ = nullptr;
+  std::optional<spill::CopyCursor> cursor_;
 };
+
+void StateStore::Body::copy_to(Body* empty) {
+  scan_.reset();  // An operator that has stopped may have left one (I2).
+  if (has_spilled()) return share_with(empty);
+  RS_CHECK(empty->keys() == 0 && empty->scratch() == scratch(), "the copy is an empty store of the same task");
+  copies_.push_back(empty);
+  empty->original_ = this;
+  empty->cursor_.emplace(table_);
+}
+
+void StateStore::Body::save(const Key& key) {
+  for (Body* const copy : copies_) {
+    if (copy->has_passed(key.hash) || copy->table_.find(key.hash, key.bytes) != nullptr) continue;
+    if (broken(Variant::kCopySeesChanges)) continue;
+    const Slot* const slot = table_.find(key.hash, key.bytes);
+    spill::Node& saved = *copy->table_.insert(key.hash, key.bytes, slot != nullptr ? slot->node->value() : "")->node;
+    saved.kind = slot != nullptr ? Kind::kPut : Kind::kErase;
+    saved.due = slot != nullptr ? slot->node->due : kNeverDue;
+    copy->report_bytes();
+  }
+}
+
+// Gives the copies all that they still need of the table, which is about to be lost.
+void StateStore::Body::complete_copies() {
+  if (copies_.empty()) return;
+  for (const Slot& slot : table_.slots())
+    if (slot.node != nullptr) save({slot.node->key(), slot.hash});
+  while (!copies_.empty()) copies_.back()->leave_original();
+}
+
+void StateStore::Body::leave_original() {
+  if (original_ != nullptr) std::erase(std::exchange(original_, nullptr)->copies_, this);
+}
+
+bool StateStore::Body::scan_original_step(const std::function<void(const Entry&)>& visit) {
+  constexpr size_t kSlotsAtOnce = 64;
+  std::vector<Slot> saved, present;
+  for (size_t bytes = 0; bytes < kCopyStepBytes && !cursor_->is_done();) {
+    saved.clear();
+    present.clear();
+    for (; saved.size() + present.size() < kSlotsAtOnce && !cursor_->is_done(); cursor_->next()) {
+      if (table_.size() > 0) cursor_->find_slots(table_, &saved);
+      cursor_->find_slots(original_->table_, &present);
+    }
+    for (const Slot& slot : present) __builtin_prefetch(slot.node->data());
+    if (!saved.empty())
+      std::erase_if(present, [this](const Slot& slot) { return table_.find(slot.hash, slot.node->key()) != nullptr; });
+    for (const std::vector<Slot>* const slots : {&saved, &present}) {
+      for (const Slot& slot : *slots) {
+        if (slot.node->kind != Kind::kErase) visit(entry_of(slot));
+        bytes += sizeof(Slot) + slot.node->key_bytes + slot.node->value_bytes;
+      }
+    }
+    // A simulation has small tables and a small budget, and must change them between the steps too.
+    if (scratch() != nullptr && bytes > scratch()->state_bytes() / 16) break;
+  }
+  if (!cursor_->is_done()) return false;
+  leave_original();
+  clear();
+  return true;
+}
 
 void StateStore::Body::prefetch(std::span<const Key> keys) const {
   for (const Key& key : keys) table_.prefetch_slot(key.hash);
@@ -136,6 +218,7 @@ void StateStore::Body::set_due(const Slot& slot, int64_t due) {
 
 void StateStore::Body::append(const Key& key, std::string_view bytes, int64_t due) {
   RS_CHECK(!scan_, "the store is not used between the steps of a scan");
+  save_for_copies(key);
   Slot* slot = table_.find(key.hash, key.bytes);
   if (slot == nullptr) {
     slot = table_.insert(key.hash, key.bytes, bytes);
@@ -149,6 +232,7 @@ void StateStore::Body::append(const Key& key, std::string_view bytes, int64_t du
 
 void StateStore::Body::put(const Key& key, std::string_view value, int64_t due) {
   RS_CHECK(!scan_, "the store is not used between the steps of a scan");
+  save_for_copies(key);
   Slot* slot = table_.find(key.hash, key.bytes);
   if (slot == nullptr)
     slot = table_.insert(key.hash, key.bytes, value);
@@ -159,6 +243,7 @@ void StateStore::Body::put(const Key& key, std::string_view value, int64_t due) 
 }
 
 std::span<char> StateStore::Body::edit(const Key& key, size_t bytes) {
+  save_for_copies(key);
   Slot* const slot = find_whole(key);
   RS_CHECK(slot != nullptr, "the key has a value");
   table_.resize_value(slot, bytes);
@@ -168,6 +253,7 @@ std::span<char> StateStore::Body::edit(const Key& key, size_t bytes) {
 
 void StateStore::Body::erase(const Key& key) {
   RS_CHECK(!scan_, "the store is not used between the steps of a scan");
+  save_for_copies(key);
   Slot* slot = table_.find(key.hash, key.bytes);
   if (!runs_.may_contain(key.hash)) {
     if (slot != nullptr) table_.remove(slot);
@@ -180,6 +266,7 @@ void StateStore::Body::erase(const Key& key) {
 }
 
 void StateStore::Body::clear() {
+  complete_copies();
   scan_.reset();
   timer_reader_.reset();
   spilled_timer_ = {};
@@ -199,6 +286,7 @@ std::optional<StateStore::Entry> StateStore::Body::take_due(int64_t time) {
     const Slot* const slot = is_in_memory ? take_timer() : take_spilled_timer();
     if (slot == nullptr) continue;
     const Entry entry = entry_of(*slot);
+    save_for_copies(entry.key);
     set_due(*slot, kNeverDue);
     return entry;
   }
@@ -250,7 +338,8 @@ Status StateStore::Body::make_room() {
 }
 
 Status StateStore::Body::spill() {
-  if (scan_) return Ok();
+  if (original_ != nullptr) RS_RETURN_IF_ERROR(original_->spill());
+  if (scan_ || original_ != nullptr) return Ok();
   if (runs_.index_bytes() > table_.bytes()) runs_.shrink_indexes();
   return write_table();
 }
@@ -274,6 +363,10 @@ Status StateStore::Body::write_table() {
     table_.clear();  // A merge may follow, which needs memory.
   }));
   status_.Update(timers_written);
+  for (; !copies_.empty(); copies_.back()->leave_original()) {
+    runs_.share_with(&copies_.back()->runs_);
+    copies_.back()->status_ = status_;
+  }
   report_bytes();
   return status_;
 }
@@ -312,6 +405,7 @@ Status StateStore::Body::write_timers(std::vector<Slot> slots) {
 
 StatusOr<bool> StateStore::Body::scan_step(const std::function<void(const Entry&)>& visit) {
   RS_RETURN_IF_ERROR(status_);
+  if (original_ != nullptr) return scan_original_step(visit);
   if (!scan_ && (runs_.empty() || broken(Variant::kSnapshotOmitsSpilled))) {
     scan_.emplace(Scan()).slots = table_.sorted();
   } else if (!scan_) {
@@ -322,13 +416,14 @@ StatusOr<bool> StateStore::Body::scan_step(const std::function<void(const Entry&
   for (size_t bytes = 0; next < slots.size() && bytes < kScanStepBytes; ++next) {
     if (next + kNodesAhead < slots.size()) __builtin_prefetch(slots[next + kNodesAhead].node);
     const spill::Node& node = *slots[next].node;
-    if (node.kind != Kind::kErase) visit(entry_of(slots[next]));
+    if (node.kind != Kind::kErase && !has_passed(slots[next].hash)) visit(entry_of(slots[next]));
     bytes += sizeof(Slot) + node.key_bytes + node.value_bytes;
   }
   if (records) {
     records->pause_after(std::min<uint64_t>(kScanStepBytes, scratch()->state_bytes() / 16 + 1));
     while (const spill::Record* record = records->next())
-      if (record->kind != Kind::kErase) visit({{record->key, record->rank}, record->value, record->due});
+      if (record->kind != Kind::kErase && !has_passed(record->rank))
+        visit({{record->key, record->rank}, record->value, record->due});
     RS_RETURN_IF_ERROR(records->status());
   }
   if (records ? !records->done() : next < slots.size()) return false;
@@ -359,6 +454,7 @@ std::optional<StateStore::Entry> StateStore::take_due(int64_t time) { return bod
 StatusOr<bool> StateStore::scan_step(const std::function<void(const Entry&)>& visit) { return body_->scan_step(visit); }
 int64_t StateStore::next_due() const { return body_->next_due(); }
 void StateStore::share_with(StateStore* empty) { body_->share_with(empty->body_.get()); }
+void StateStore::copy_to(StateStore* empty) { body_->copy_to(empty->body_.get()); }
 bool StateStore::has_spilled() const { return body_->has_spilled(); }
 void StateStore::visit_keys(const std::function<void(const Key&)>& visit) const { body_->visit_keys(visit); }
 Status StateStore::make_room() { return body_->make_room(); }

@@ -68,6 +68,11 @@ class StateStore {
   StatusOr<bool> scan_step(const std::function<void(const Entry&)>& visit);
 
   void share_with(StateStore* empty);  // See AggregateState::share_with(). The other store may only be scanned.
+  // The other store gets the present entries, while this one goes on changing. It may be scanned once, in no order, and
+  // must have the same Scratch. Unless this store has spilled, an entry is copied only when it changes before that
+  // scan.
+  void copy_to(StateStore* empty);
+  void swap(StateStore* other) { body_.swap(other->body_); }  // REQUIRES: both have the same Scratch.
   bool has_spilled() const;
   void visit_keys(const std::function<void(const Key&)>& visit) const;  // In no order. The store must not have spilled.
 
@@ -77,6 +82,6 @@ class StateStore {
 
  private:
   class Body;
-  const std::unique_ptr<Body> body_;
+  std::unique_ptr<Body> body_;
 };
 }  // namespace rs

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <map>
 #include <random>
 #include <string>
@@ -81,6 +82,42 @@ void apply_random_operation(std::mt19937_64& dice, int64_t now, StateStore& stor
     const size_t kept = dice() % (value.size() + 1);
     value.replace(kept, value.size(), bytes);
     std::ranges::copy(bytes, store.edit({key}, value.size()).subspan(kept).begin());
+  }
+}
+
+// The budgets let the original spill before its copies, between their steps, or never.
+TEST(StateStore, CopiesKeepTheirEntriesWhileTheOriginalChanges) {
+  for (uint64_t seed = 0; seed < 60; ++seed) {
+    SCOPED_TRACE(seed);
+    TestScratch space(std::array<uint64_t, 3>{6'000, 45'000, 90'000}[seed % 3]);
+    StateStore store(&space.scratch);
+    StoreModel model;
+    std::mt19937_64 dice(seed);
+    const auto change = [&](uint64_t operations) {
+      for (; operations > 0; --operations) apply_random_operation(dice, 0, store, &model);
+      ASSERT_TRUE(store.make_room().ok());
+    };
+    std::array<StateStore, 2> copies = {StateStore(&space.scratch), StateStore(&space.scratch)};
+    std::array<StoreModel, 2> expected, found;
+    for (size_t i = 0; i < copies.size(); ++i) {
+      change(dice() % 500);
+      store.copy_to(&copies[i]);
+      expected[i] = model;
+    }
+    for (std::array<bool, 2> is_done = {}; !is_done[0] || !is_done[1];) {
+      const size_t i = dice() % 2;
+      const auto take = [&](const StateStore::Entry& entry) {
+        EXPECT_TRUE(found[i].emplace(entry.key.bytes, Stored{std::string(entry.value), entry.due}).second);
+      };
+      is_done[i] = is_done[i] || copies[i].scan_step(take).value();
+      change(dice() % 300);
+      if (dice() % 3 == 0) expect_due_keys(static_cast<int64_t>(dice() % 100), store, &model);
+      if (dice() % 12 != 0) continue;
+      store.clear();
+      model.clear();
+    }
+    EXPECT_EQ(found, expected);
+    EXPECT_EQ(scanned(store), model);
   }
 }
 

@@ -1,4 +1,4 @@
-// How a DURABLE task starts from its log, or from the logs of the layout before (E11, L6).
+// How a DURABLE task starts from its log, or from the logs or the memory of the layout before (E11, L6, V10).
 #include <algorithm>
 #include <iterator>
 
@@ -56,7 +56,7 @@ Status DurableTask::recover(LogContents&& contents) {
     recovery_.reader.reset();
   }
   if (!recovery_.inbox) {
-    RS_ASSIGN_OR_RETURN(inbox, restore_history(&*recovery_.history));
+    RS_ASSIGN_OR_RETURN(inbox, recovery_.kept ? restore_kept() : restore_history(&*recovery_.history));
     recovery_.inbox = std::move(inbox);
     recovery_.history.emplace();
   }
@@ -102,6 +102,49 @@ StatusOr<InboxState> DurableTask::restore_history(TaskHistory* history) {
   return state;
 }
 
+// A snapshot that is under way is given up, and the next layout begins it again.
+void DurableTask::note_stopped() {
+  if (!is_idle() || is_stopped_by_snapshot() || inbox_.all_final() || outbox_.acknowledged() < inbox_.state().last)
+    return;
+  if (unwritten_ || snapshotting_) logged_bytes_ = log_->live_bytes();
+  unwritten_.reset();
+  is_suspended_ = !time_.has_clock() && work_->suspend();
+}
+
+void DurableTask::release_states(KeptLayout* kept) {
+  if (!is_suspended_) return;
+  kept->tasks[id_] = {inbox_.state(), time_.for_snapshot(), time_ns_, snapshot_epoch_, logged_bytes_};
+  if (circuit_ != nullptr) return circuit_->release_operators(&kept->operators);
+  kept->operators[id_] = {.spec = kept_spec_ ? kept_spec_ : spec().fold, .work = std::move(work_)};
+}
+
+void DurableTask::take_states(KeptLayout* kept) {
+  auto own = kept->tasks.extract(id_);
+  if (own.empty()) return;
+  recovery_.kept = std::move(own.mapped());
+  knows_log_ = true;
+  if (circuit_ != nullptr) {
+    recovery_.kept_entries = circuit_->take_operators(&kept->operators);
+    return;
+  }
+  const KeptOperator former = std::move(kept->operators.extract(id_).mapped());
+  work_->take_over(former.work.get());
+  kept_spec_ = former.spec;
+}
+
+// The log is not trimmed until the next snapshot, because the task does not know where the last one begins.
+StatusOr<InboxState> DurableTask::restore_kept() {
+  const KeptTask& kept = recovery_.kept.value();
+  if (kept.time) RS_RETURN_IF_ERROR(time_.restore(*kept.time));
+  time_ns_ = kept.time_ns;
+  snapshot_epoch_ = kept.snapshot_epoch;
+  logged_bytes_ = kept.logged_bytes;
+  snapshot_bytes_ = log_->live_bytes() - std::min(log_->live_bytes(), logged_bytes_);
+  replay_.add_payloads(std::move(recovery_.kept_entries));
+  outbox_.start(kept.inbox.last, Epoch(0));
+  return kept.inbox;
+}
+
 Status DurableTask::fold_former_state() {
   if (work_->state() == nullptr && !time_.has_clock()) return Ok();
   if (!recovery_.former) {
@@ -121,10 +164,11 @@ Status DurableTask::take_over() {
   if (unwritten_) {
     continue_snapshot();
   } else if (!snapshotting_) {
-    RS_RETURN_IF_ERROR(circuit_ != nullptr ? circuit_->take_over(self_, woken_, &spool_) : fold_former_state());
+    RS_RETURN_IF_ERROR(circuit_ != nullptr ? circuit_->load_former_states(self_, woken_, &spool_)
+                                           : fold_former_state());
     begin_snapshot({.last = world_.former.last});
   }
-  if (unwritten_ && !is_congested(unwritten_->writer)) return recover_later();
+  if (unwritten_ && !is_snapshot_congested()) return recover_later();
   if (!snapshotting_ || log_->durable_end() < snapshotting_->position)
     return absl::UnavailableError("its first snapshot is being written");
   snapshot_position_ = snapshot_first_;

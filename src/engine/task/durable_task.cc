@@ -10,6 +10,7 @@
 #include "base/failpoint.h"
 #include "base/variants.h"
 #include "engine/circuit/circuit.h"
+#include "engine/circuit/circuit_reader.h"
 #include "engine/errors/place.h"
 #include "engine/framed/operator_work.h"
 #include "engine/program/program_work.h"
@@ -22,8 +23,9 @@
 
 namespace rs {
 namespace {
-constexpr uint64_t kSnapshotBytes = 8u << 20;  // of log since the last snapshot, at the least: a restart reads it
-constexpr uint64_t kSnapshotEpochs = 2048;     // Or so many records, however small: each costs the store memory.
+constexpr uint64_t kSnapshotBytes = 8u << 20;     // of log since the last snapshot, at the least: a restart reads it
+constexpr uint64_t kSnapshotEpochs = 2048;        // Or so many records, however small: each costs the store memory.
+constexpr uint64_t kPendingCopyBytes = 2U << 20;  // The commits of later epochs wait behind so much of a snapshot.
 constexpr int64_t kLatestEventMicros = int64_t{1} << 58;  // It lies after the year 9999.
 
 // True for a task that emits its final values when its own input has ended, as all do in a live job (T4).
@@ -123,10 +125,13 @@ StatusOr<io::Wake> DurableTask::work() {
   if (settle()) wake.kind = io::Wake::Kind::kAgain;
   if (may_continue_snapshot()) continue_snapshot();
   if (backlog_ != nullptr && !closing_ && !unwritten_) RS_RETURN_IF_ERROR(deliver(&wake));
+  if (circuit_ != nullptr && world_.circuit_reader != nullptr && has_committed_ && is_idle() &&
+      world_.circuit_reader->read_step({std::bind_front(&Circuit::member, circuit_), inbox_.state().last, time_ns_}))
+    wake.kind = io::Wake::Kind::kAgain;
   const bool may_close = !closing_ && !is_stopped_by_snapshot() && (!commit_ || is_operator());
   if (may_close && can_close_epoch() && outbox_.may_open(inbox_.open())) close_epoch();
   if (closing_) RS_RETURN_IF_ERROR(advance_epoch(&wake));
-  if (may_continue_snapshot() && !is_congested(unwritten_->writer)) wake.kind = io::Wake::Kind::kAgain;
+  if (may_continue_snapshot() && !is_snapshot_congested()) wake.kind = io::Wake::Kind::kAgain;
   if (!closing_ && wake.kind == io::Wake::Kind::kIdle && !inbox_.all_final())
     RS_RETURN_IF_ERROR(work_->between_epochs(&wake));
   return wake;
@@ -360,6 +365,8 @@ void DurableTask::commit() {
   writer.commit(record);
   if (!work_->state()) remember_digests(&writer);
   commit_ = Commit{closed.epoch, writer.end()};
+  time_ns_ = closed.time_ns;
+  has_committed_ = true;
   logged_bytes_ += writer.written_bytes();
   positions_.emplace_back(closed.epoch, writer.first_position());
   for (auto& [out, chunk] : closing_->outputs) outbox_.put(out, std::move(chunk));
@@ -424,8 +431,7 @@ void DurableTask::snapshot() {
   const auto next_bytes = static_cast<uint64_t>(static_cast<double>(work_->state()->bytes()) * snapshot_share_);
   const bool has_grown = logged_bytes_ >= enough && log_->live_bytes() >= enough + snapshot_bytes_ &&
                          (many_records || log_->live_bytes() >= 2 * next_bytes);
-  if (log_->keeps_records() && (has_grown || log_->wants_snapshot()))
-    begin_snapshot(inbox_.state(), copy_of_spilled_state());
+  if (log_->keeps_records() && (has_grown || log_->wants_snapshot())) begin_snapshot(inbox_.state(), copy_of_state());
 }
 
 // A snapshot of a spilled state passes over the disk several times, so it should at least halve the log. That is the
@@ -434,17 +440,22 @@ uint64_t DurableTask::log_bytes_while_spilled() const {
   return world_.scratch == nullptr || has_endless_input(graph_) ? 0 : 2 * world_.scratch->spilled_bytes();
 }
 
-// Returns null for a state in memory, whose snapshot is quick, and for a circuit, whose views cannot be copied.
-std::unique_ptr<StatefulOperator> DurableTask::copy_of_spilled_state() {
+// Outside a circuit, it returns null for a state in memory, whose snapshot is quick. The copy of a spilled one shares
+// its files.
+std::shared_ptr<AggregateState> DurableTask::copy_of_state() {
   RS_CHECK(!closing_ && work_->state() != nullptr, "the copy is that of a state after a whole epoch");
-  if (world_.scratch == nullptr || !world_.scratch->has_spilled_state() || has_whole_input(spec()) ||
-      circuit_ != nullptr)
-    return nullptr;
-  std::unique_ptr<StatefulOperator> copy = make_work();
-  return work_->state()->share_with(copy->state()) ? std::move(copy) : nullptr;
+  if (circuit_ != nullptr) return circuit_->copy_state();
+  if (world_.scratch == nullptr || !world_.scratch->has_spilled_state() || has_whole_input(spec())) return nullptr;
+  const std::shared_ptr<StatefulOperator> copy = make_work();
+  return work_->state()->share_with(copy->state()) ? std::shared_ptr<AggregateState>(copy, copy->state()) : nullptr;
 }
 
-void DurableTask::begin_snapshot(const InboxState& inbox, std::unique_ptr<StatefulOperator> copy) {
+bool DurableTask::is_snapshot_congested() const {
+  const SectionWriter& writer = unwritten_.value().writer;
+  return is_congested(writer) || (circuit_ != nullptr && unwritten_->copy && writer.is_congested(kPendingCopyBytes));
+}
+
+void DurableTask::begin_snapshot(const InboxState& inbox, std::shared_ptr<AggregateState> copy) {
   RS_CHECK(!unwritten_, "the sections of two snapshots never mix");
   unwritten_.emplace(Snapshotting{SectionWriter(log_.get()), inbox, time_.for_snapshot(), std::move(copy)});
   unwritten_->writer.snapshot_begin();
@@ -456,8 +467,8 @@ void DurableTask::begin_snapshot(const InboxState& inbox, std::unique_ptr<Statef
 void DurableTask::continue_snapshot() {
   RS_CHECK(unwritten_ && !snapshotting_, "one snapshot is written at a time");
   SectionWriter& writer = unwritten_->writer;
-  if (is_congested(writer)) return;
-  AggregateState* const state = (unwritten_->copy ? unwritten_->copy : work_)->state();
+  if (is_snapshot_congested()) return;
+  AggregateState* const state = unwritten_->copy ? unwritten_->copy.get() : work_->state();
   const StatusOr<bool> done = state ? put_groups(state, &writer, &unwritten_->bytes) : true;
   if (!done.ok()) return fail(done.status());
   if (unwritten_->copy) writer.end();
@@ -468,8 +479,9 @@ void DurableTask::continue_snapshot() {
   snapshotting_ = Commit{inbox.last, writer.end()};
   snapshot_first_ = writer.first_position();
   snapshot_bytes_ = unwritten_->bytes;
-  if (state != nullptr && state->bytes() > 0)
-    snapshot_share_ = std::min(1.0, static_cast<double>(snapshot_bytes_) / static_cast<double>(state->bytes()));
+  const AggregateState* const measured = circuit_ != nullptr ? work_->state() : state;
+  if (measured != nullptr && measured->bytes() > 0)
+    snapshot_share_ = std::min(1.0, static_cast<double>(snapshot_bytes_) / static_cast<double>(measured->bytes()));
   unwritten_.reset();
 }
 

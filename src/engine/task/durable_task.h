@@ -11,6 +11,7 @@
 #include "engine/log/task_log.h"
 #include "engine/task/chunk_router.h"
 #include "engine/task/fold_work.h"
+#include "engine/task/kept_layout.h"
 #include "engine/task/repair.h"
 #include "engine/task/stateful_operator.h"
 #include "engine/task/task.h"
@@ -26,6 +27,8 @@ class DurableTask : public Task, ChunkSink {
   Chain* chain(size_t number) override { return number == 0 ? &chain_ : router_.fork_chain(number); }
   Chain* chain_of_member(TaskId member, size_t number) override;
   const TaskCounters& counters_of(TaskId member) const override;
+  void release_states(KeptLayout* kept) override;
+  void take_states(KeptLayout* kept) override;
 
  private:
   struct Commit {  // on its way to the disk
@@ -51,7 +54,7 @@ class DurableTask : public Task, ChunkSink {
     SectionWriter writer;
     InboxState inbox;
     std::optional<TimeRecord> time;
-    std::unique_ptr<StatefulOperator> copy = nullptr;  // It shares the files of the state. Without it, no epoch closes.
+    std::shared_ptr<AggregateState> copy = nullptr;  // Without a copy of the state, no epoch closes.
     uint64_t bytes = 0;
   };
   struct Recovery {
@@ -61,6 +64,8 @@ class DurableTask : public Task, ChunkSink {
     std::optional<FormerState> former;
     std::optional<InboxState> inbox;  // Set once the history has been applied.
     bool skips_former = false;
+    std::optional<KeptTask> kept;         // It takes the place of the history.
+    std::vector<StoredPtr> kept_entries;  // See KeptOperator::entries.
   };
 
   Status recover(LogContents&& contents) override;
@@ -69,6 +74,7 @@ class DurableTask : public Task, ChunkSink {
   bool finished() const override { return outbox_.drained() && (circuit_ == nullptr || replay_.done()); }
   std::optional<Deadline> deadline(const Deadline& later) override;
   void control(const Message& message) override;
+  void note_stopped() override;
   void note_settled() override;
   void inbox_chunk(size_t in, Chunk chunk) override;
   void inbox_discard() override;
@@ -87,6 +93,7 @@ class DurableTask : public Task, ChunkSink {
   Status take_over();
   Status fold_former_state();
   StatusOr<InboxState> restore_history(TaskHistory* history);
+  StatusOr<InboxState> restore_kept();
   void restore_outputs(const EpochRecord& record, Chunks outputs);
   Status restore_state(size_t bytes);
   Status recompute_finals();
@@ -107,13 +114,15 @@ class DurableTask : public Task, ChunkSink {
   Status note_durable();
   bool settle();  // commits that have become durable
   void snapshot();
-  void begin_snapshot(const InboxState& inbox, std::unique_ptr<StatefulOperator> copy = nullptr);
-  std::unique_ptr<StatefulOperator> copy_of_spilled_state();
+  void begin_snapshot(const InboxState& inbox, std::shared_ptr<AggregateState> copy = nullptr);
+  std::shared_ptr<AggregateState> copy_of_state();
   void continue_snapshot();
   bool is_stopped_by_snapshot() const { return unwritten_ && unwritten_->copy == nullptr; }
   // The sections of a snapshot must not come between those of an epoch.
   bool may_continue_snapshot() const { return unwritten_ && !(closing_ && closing_->writer); }
   bool is_congested(const SectionWriter& writer) const { return writer.is_congested(spool_.limit_bytes()); }
+  bool is_snapshot_congested() const;
+  bool is_idle() const { return !closing_ && !commit_ && replay_.done() && time_ns_ != 0; }
   uint64_t log_bytes_while_spilled() const;
   void trim();
 
@@ -124,6 +133,7 @@ class DurableTask : public Task, ChunkSink {
   StageTime time_;
   Circuit* circuit_ = nullptr;  // It is work_, if the task runs a circuit. Its members then count the rows and states.
   BacklogSink* backlog_ = nullptr;  // It is work_, if the task is a sink.
+  OperatorSpecPtr kept_spec_;       // A state that was taken over may refer to it.
   std::unique_ptr<StatefulOperator> work_;
   Recovery recovery_;
   StateReplay replay_;  // What the log holds of the state, and the state not yet.
@@ -137,8 +147,11 @@ class DurableTask : public Task, ChunkSink {
   std::optional<Snapshotting> unwritten_;
   std::optional<Commit> snapshotting_;
   uint64_t snapshot_first_ = 0, snapshot_bytes_ = 0;
-  double snapshot_share_ = 1;  // The size of the last snapshot, divided by that of its state in memory.
-  uint64_t logged_bytes_ = 0;  // Since the last snapshot.
-  std::string row_error_;      // The one that has been reported.
+  double snapshot_share_ = 1;   // The size of the last snapshot, divided by that of its state in memory.
+  uint64_t logged_bytes_ = 0;   // Since the last snapshot.
+  std::string row_error_;       // The one that has been reported.
+  int64_t time_ns_ = 0;         // Of the last epoch. It is 0 if this process has committed none.
+  bool has_committed_ = false;  // In this incarnation.
+  bool is_suspended_ = false;   // See StatefulOperator::suspend().
 };
 }  // namespace rs

@@ -14,6 +14,8 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <string>
 #include <vector>
 
 #include "base/status.h"
@@ -69,5 +71,19 @@ class StatefulOperator {
   virtual std::vector<ResultSymptoms> results() const { return {}; }
   virtual std::vector<uint64_t> result_ids() const { return {0}; }
   virtual ProgramCounts counts() const { return {}; }
+
+  // The remaining functions are called between epochs, once the last commit is durable.
+  virtual StatefulOperator* inner() { return this; }  // It is another one if this operator only keeps its errors.
+  // Returns the present state, which can be read once, in steps, while later epochs change the original (E9). It must
+  // not outlive the operator. Null: this operator has no such copy that is quick to make.
+  virtual std::unique_ptr<AggregateState> copy_state() { return nullptr; }
+  // From now on it appends the weighted lines that it emits to *to, unless that is null (V9). The operator of the views
+  // appends the entries of its log.
+  virtual void record_results(std::string* /*to*/) {}
+  // The thread of the operator ends. Returns true if one of the next layout can take its state (V10).
+  virtual bool suspend() { return false; }
+  // Takes the state of a suspended operator that has the same fingerprint and Scratch. That one can then only be
+  // destroyed. REQUIRES: this operator has neither run nor folded anything.
+  virtual void take_over(StatefulOperator* /*former*/) {}
 };
 }  // namespace rs

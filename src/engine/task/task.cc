@@ -87,7 +87,7 @@ Status Task::start() {
   senders_ = current_senders();
   const bool logs = spec().kind != TaskKind::kTransparent;
   if (logs && !log_) {
-    found_ = {.may_stay_on_disk = true, .spool = &spool_};
+    found_ = {.may_stay_on_disk = true, .spool = &spool_, .skips_records = knows_log_};
     StatusOr<std::unique_ptr<Log>> log = world_.logs->open(id_, self_, &found_, woken_);
     if (!log.ok()) return log.status();
     log_ = *std::move(log);
@@ -206,6 +206,7 @@ io::Wake Task::turn() {
   if (failure_.ok() && !stopped_ && world_.rests && graph_.policy.tick_ns > 0 && inbox_.started())
     if (const std::optional<Deadline> next = deadline(outbox_.deadline())) inbox_.announce(*next);
   note_settled();
+  if (stopped_ && failure_.ok()) note_stopped();
   if (stopped_) return {io::Wake::Kind::kDone};
   if (!failure_.ok()) {
     world_.events->task_failed(id_, failure_);

@@ -20,6 +20,8 @@
 #include "io/runner.h"
 
 namespace rs {
+struct KeptLayout;
+
 class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
  public:
   // `self` was minted by whoever starts the task (E11). The graph and the world outlive it. `woken` must wake it.
@@ -33,6 +35,10 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   // The same two for any task whose work this one does (engine/circuit/members.h).
   virtual Chain* chain_of_member(TaskId /*member*/, size_t number) { return chain(number); }
   virtual const TaskCounters& counters_of(TaskId /*member*/) const { return counters_; }
+  // V10: the first adds its states to *kept if it can, after a drained job has stopped. The second takes them from
+  // there before the first step, if *kept lists this task.
+  virtual void release_states(KeptLayout* /*kept*/) {}
+  virtual void take_states(KeptLayout* /*kept*/) {}
   TaskId id() const { return id_; }
   Incarnation incarnation() const { return self_; }
 
@@ -46,6 +52,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   virtual StatusOr<io::Wake> work() = 0;         // after each round of messages
   virtual bool finished() const = 0;             // E18: final epoch durable and acknowledged
   virtual void control(const Message& message);  // Pacer* and Broken of the pacer link
+  virtual void note_stopped() {}                 // It is the last call on the task's thread.
   virtual void note_settled();                   // Sets TaskCounters::settled.
 
   // Returns the deadline of this task together with `later`, that of its receivers. Nothing: it is not known just now.
@@ -90,6 +97,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   int64_t waited_ns_ = 0;             // in this step, for who reads our output
   int64_t members_ns_ = 0;            // Of this step, what the other members of its circuit have counted.
   bool program_works_ = false;        // when a step ends: until the next one
+  bool knows_log_ = false;            // It has taken its states from memory, and reads no record.
   std::vector<Incarnation> senders_;  // current when this incarnation started
   const std::function<void()> woken_;
 

@@ -46,6 +46,7 @@ class JobEvents {
   virtual void task_waits_for_server(TaskId, const std::string& /*cause*/) {}
 };
 
+class CircuitReader;
 class Scratch;
 class Task;
 class KeyFilters;
@@ -97,5 +98,6 @@ struct TaskWorld {
   const KeyFilters* key_filters = nullptr;  // Null unless the job has joins and runs in one process.
   io::Runner* runner = nullptr;             // For a second thread of a source (E25). Without it, one thread does all.
   std::map<TaskId, MemberWorld> members = {};  // If the task runs a circuit, it has at least its other members.
+  CircuitReader* circuit_reader = nullptr;     // Null unless the job can be updated while it runs.
 };
 }  // namespace rs

@@ -396,4 +396,15 @@ void choose_unstored_sides(Graph* graph) {
     }
   }
 }
+
+std::vector<uint64_t> order_of_rows(const TaskSpec& task) {
+  const auto* const join = dynamic_cast<const JoinVerb*>(task.fold.get());
+  std::vector<uint64_t> bounds;
+  if (join == nullptr || !join->spec.range) return bounds;
+  for (const JoinRange::Side& side : join->spec.range->sides) {
+    const SymbolicRun run(side.program, {});
+    for (const rows::Slot slot : side.slots()) bounds.push_back(run.value(slot));
+  }
+  return bounds;
+}
 }  // namespace rs::weighted

@@ -49,4 +49,7 @@ constexpr bool is_unstored(uint32_t unstored_sides, size_t side) { return (unsto
 std::unique_ptr<const JoinPath> path_to_input(const Graph& graph, TaskId join, size_t side);
 // Sets TaskSpec::unstored_sides in all tasks, after their circuits have been formed.
 void choose_unstored_sides(Graph* graph);
+// Returns hashes of the bounds by which a join with a range orders its rows in memory, and nothing for other tasks.
+// That order is neither in the join's log nor in its fingerprint.
+std::vector<uint64_t> order_of_rows(const TaskSpec& task);
 }  // namespace rs::weighted

@@ -38,6 +38,15 @@ class OrderedStore {
     roots_.share_with(&empty->roots_);
     pages_.share_with(&empty->pages_);
   }
+  void copy_to(OrderedStore* empty) {  // See StateStore for these two.
+    roots_.copy_to(&empty->roots_);
+    pages_.copy_to(&empty->pages_);
+  }
+  void swap(OrderedStore* other) {
+    roots_.swap(&other->roots_);
+    pages_.swap(&other->pages_);
+    std::swap(last_page_, other->last_page_);
+  }
   void prefetch(std::span<const Group> groups) const { roots_.prefetch(groups); }
   Status make_room();
   bool has_spilled() const { return roots_.has_spilled() || pages_.has_spilled(); }

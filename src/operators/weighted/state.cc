@@ -115,5 +115,39 @@ bool WeightedState::share_with(AggregateState* empty) {
   return true;
 }
 
+std::unique_ptr<WeightedState> WeightedState::copy() {
+  auto copy = std::make_unique<WeightedState>(scratch_, unstored_sides_);
+  copy->form_ = form_;
+  copy->errors_ = errors_;
+  rows_.copy_to(&copy->rows_);
+  for (size_t part = 0; part < values_.size(); ++part) values_[part].copy_to(&copy->values_[part]);
+  return copy;
+}
+
+void WeightedState::take_over(WeightedState* former) {
+  RS_CHECK(scratch_ == former->scratch_ && unstored_sides_ == former->unstored_sides_ &&
+               (form_ == nullptr) == (former->form_ == nullptr),
+           "both states keep the same rows in the same way");
+  errors_ = former->errors_;
+  rows_.swap(&former->rows_);
+  for (size_t part = 0; part < values_.size(); ++part) values_[part].swap(&former->values_[part]);
+}
+
+std::string WeightedState::stored_entries(std::string_view payload) const {
+  std::string stored;
+  while (!payload.empty()) {
+    ByteReader in(payload);
+    in.string();
+    ByteReader body(in.string());
+    const bool is_row = body.fixed<uint8_t>() == kRowsTag;
+    body.varint();
+    RS_CHECK(in.ok() && body.ok(), "an operator of this process has made the entry");
+    const size_t bytes = payload.size() - in.remaining();
+    if (!is_row || stores(body.raw(body.remaining()))) stored.append(payload.substr(0, bytes));
+    payload.remove_prefix(bytes);
+  }
+  return stored;
+}
+
 size_t WeightedState::keys() const { return std::max(rows_.groups(), values_[0].keys()) + values_[1].keys(); }
 }  // namespace rs::weighted

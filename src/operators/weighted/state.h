@@ -3,6 +3,7 @@
 #pragma once
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -33,7 +34,10 @@ class WeightedState final : public aggregate::SteppedState {
  public:
   // The rows of a join's unstored sides (TaskSpec) are left out of what it folds and of its snapshots.
   explicit WeightedState(Scratch* scratch, uint32_t unstored_sides = 0)
-      : rows_(scratch), values_{StateStore(scratch), StateStore(scratch)}, unstored_sides_(unstored_sides) {}
+      : scratch_(scratch),
+        rows_(scratch),
+        values_{StateStore(scratch), StateStore(scratch)},
+        unstored_sides_(unstored_sides) {}
 
   void keep_rows_in(RowForm* form) { form_ = form; }  // REQUIRES: the state is empty.
   std::string_view logged_row(std::string_view kept) const { return form_ != nullptr ? form_->logged(kept) : kept; }
@@ -42,6 +46,9 @@ class WeightedState final : public aggregate::SteppedState {
   RowErrors& errors() { return errors_; }  // Those of the rows that would have reached the operator (R9).
   const RowErrors& errors() const { return errors_; }
   Status make_room();
+  std::unique_ptr<WeightedState> copy();  // See StatefulOperator for these two.
+  void take_over(WeightedState* former);
+  std::string stored_entries(std::string_view payload) const;  // Those that fold() does not leave out.
 
   Status fold(std::string_view payload) override;
   bool share_with(AggregateState* empty) override;
@@ -52,6 +59,7 @@ class WeightedState final : public aggregate::SteppedState {
   StatusOr<bool> visit_step(const Groups& sink) const override;
   bool stores(std::string_view row) const;
 
+  Scratch* const scratch_;
   // A snapshot moves their cursors.
   mutable OrderedStore rows_;
   mutable std::array<StateStore, 2> values_;

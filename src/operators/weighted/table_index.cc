@@ -7,7 +7,9 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/variants.h"
 #include "operators/weighted/range_cursor.h"
+#include "operators/weighted/upsert_values.h"
 #include "rows/program/lookup_table.h"
 
 namespace rs::weighted {
@@ -112,11 +114,56 @@ Status TableIndex::make_room() {
 
 TableIndex& SharedTable::index(const IndexKey& key) {
   RS_CHECK(!batch_, "all indexes begin with the table");
-  return indexes_.try_emplace({key.key ? key.key->id : 0, key.bounds ? key.bounds->id : 0}, key, scratch_)
-      .first->second;
+  return indexes_.try_emplace(id_of(key), key, scratch_).first->second;
+}
+
+TableIndex* SharedTable::find_complete(const IndexKey& key) {
+  if (TableIndex* const built = next_ != nullptr ? next_->find_complete(key) : nullptr) return built;
+  const auto found = indexes_.find(id_of(key));
+  const bool is_same = found != indexes_.end() && found->second.key().is_primary == key.is_primary;
+  return is_same && has_indexed_rows_ ? &found->second : nullptr;
+}
+
+// The counts of an index are sums, so it does not matter whether a row or its later deletion comes first.
+void SharedTable::begin_indexes(std::span<const IndexKey> keys) {
+  drop_new_indexes();
+  auto next = std::make_unique<SharedTable>(&rows_, layout_, emits_vectors_, scratch_);
+  for (const IndexKey& key : keys)
+    if (find_complete(key) == nullptr) next->index(key);
+  if (!next->has_indexes()) return;
+  next_ = std::move(next);
+  unindexed_rows_ = std::make_unique<StateStore>(scratch_);
+  rows_.copy_to(unindexed_rows_.get());
+}
+
+StatusOr<bool> SharedTable::index_step() {
+  if (unindexed_rows_ == nullptr) return true;
+  RS_ASSIGN_OR_RETURN(is_done, unindexed_rows_->scan_step([this](const StateStore::Entry& entry) {
+    if (const RowCopies row = copies_in(entry.value); row.count > 0) next_->note_row(entry.key.bytes, row.line, 1);
+  }));
+  next_->flush();
+  RS_RETURN_IF_ERROR(next_->make_room());
+  if (!is_done) return false;
+  unindexed_rows_.reset();
+  next_->note_indexed_rows();
+  return true;
+}
+
+void SharedTable::drop_new_indexes() {
+  unindexed_rows_.reset();
+  next_.reset();
+}
+
+void SharedTable::take_indexes(SharedTable* former) {
+  for (const auto& [id, index] : indexes_)
+    if (former->find_complete(index.key()) == nullptr) return;
+  for (auto& [id, index] : indexes_) index.take_over(former->find_complete(index.key()));
+  has_indexed_rows_ = true;
 }
 
 void SharedTable::note_row(std::string_view primary_key, std::string_view line, int64_t sign) {
+  if (next_ != nullptr && !broken(Variant::kNewIndexMissesChanges)) next_->note_row(primary_key, line, sign);
+  if (indexes_.empty()) return;
   if (!batch_) {
     std::vector<RowInput> readers;
     for (const auto& [id, index] : indexes_)
@@ -130,6 +177,7 @@ void SharedTable::note_row(std::string_view primary_key, std::string_view line, 
 }
 
 void SharedTable::flush() {
+  if (next_ != nullptr) next_->flush();
   if (!batch_) return;
   TableBatch& batch = *batch_;
   status_.Update(batch.flush([&](const Batch& lines) {
@@ -143,6 +191,7 @@ void SharedTable::flush() {
 }
 
 Status SharedTable::make_room() {
+  if (next_ != nullptr) RS_RETURN_IF_ERROR(next_->make_room());
   for (auto& [id, index] : indexes_) RS_RETURN_IF_ERROR(index.make_room());
   RS_RETURN_IF_ERROR(rows_.make_room());
   return status_;

@@ -1,8 +1,9 @@
 // The indexes of a changing table, which all joins of its circuit share. They are not logged, because the table fills
-// them again in the first epoch of each incarnation (R11).
+// them again in the first epoch of each incarnation (R11), unless it takes them over from the previous layout.
 #pragma once
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -41,6 +42,10 @@ class TableIndex final : private rows::RowReceiver {
   bool put_implied_key(std::string_view key, std::string* primary_key);
   OrderedStore& entries() { return entries_; }  // The groups are keys, and the rows are primary keys.
   Status make_room();
+  void take_over(TableIndex* former) {
+    entries_.swap(&former->entries_);
+    exceptions_.swap(&former->exceptions_);
+  }
 
  private:
   // Each is an offset and a size in computed_bytes_. It is empty if its values fail, and so is a null key.
@@ -78,7 +83,17 @@ class SharedTable {
   // A row must be read again in the same form, because only a line can be refused for its length.
   bool emits_vectors() const { return emits_vectors_; }
   TableIndex& index(const IndexKey& key);  // It is added if it is new. REQUIRES: note_row() has not been called.
-  bool has_indexes() const { return !indexes_.empty(); }
+  bool has_indexes() const { return !indexes_.empty() || next_ != nullptr; }
+  // If this is false, the table must pass all its rows to note_row() before it changes any.
+  bool has_indexed_rows() const { return has_indexed_rows_ || indexes_.empty(); }
+  void note_indexed_rows() { has_indexed_rows_ = true; }
+
+  // V9: between epochs, these build those indexes for the next layout that the table lacks. A step returns true once
+  // they have all rows. They follow later changes until they are taken or dropped.
+  void begin_indexes(std::span<const IndexKey> keys);
+  StatusOr<bool> index_step();
+  void drop_new_indexes();
+  void take_indexes(SharedTable* former);  // It takes none unless the other table has all that this one needs.
 
   // The indexes have the change after the next flush(). Neither call spills, so views into the table stay valid.
   void note_row(std::string_view primary_key, std::string_view line, int64_t sign);
@@ -86,11 +101,18 @@ class SharedTable {
   Status make_room();
 
  private:
+  using IndexId = std::pair<uint64_t, uint64_t>;  // The ids of the key and of the bounds.
+  static IndexId id_of(const IndexKey& key) { return {key.key ? key.key->id : 0, key.bounds ? key.bounds->id : 0}; }
+  TableIndex* find_complete(const IndexKey& key);
+
   StateStore& rows_;
   const rows::RowLayout& layout_;
   const bool emits_vectors_;
   Scratch* const scratch_;
-  std::map<std::pair<uint64_t, uint64_t>, TableIndex> indexes_;  // By the ids of their keys and bounds.
+  std::map<IndexId, TableIndex> indexes_;
+  bool has_indexed_rows_ = false;
+  std::unique_ptr<SharedTable> next_;           // It has the new indexes of the next layout.
+  std::unique_ptr<StateStore> unindexed_rows_;  // A copy of the rows from before those began.
   std::optional<TableBatch> batch_;
   std::vector<TableIndex::Change> changes_;
   rows::Arena primary_keys_;

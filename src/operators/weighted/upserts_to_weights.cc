@@ -60,13 +60,18 @@ class UpsertsOperator final : public WeightedOperator {
         shared_(&current_, layout_, block_ != nullptr, scratch_) {}
 
   SharedTable& shared() { return shared_; }
+  void take_over(StatefulOperator* former) override {
+    WeightedOperator::take_over(former);
+    shared_.take_indexes(&dynamic_cast<UpsertsOperator&>(*former).shared_);
+  }
 
  private:
   using Entry = StateStore::Entry;
 
   Steps apply_epoch() override {
-    if (!std::exchange(has_indexed_rows_, true) && shared_.has_indexes() && !broken(Variant::kIndexNotRebuilt))
+    if (!shared_.has_indexed_rows() && !broken(Variant::kIndexNotRebuilt))
       co_await scan(&current_, &UpsertsOperator::index_row);
+    shared_.note_indexed_rows();
     const uint8_t controls = input_.controls();
     holds_ = (controls & (kHold | kClear | kClearPart)) != 0 && !broken(Variant::kHeldChangesApplied);
     if ((controls & (kDiscard | kClear)) != 0) co_await end_holding(false);
@@ -122,6 +127,7 @@ class UpsertsOperator final : public WeightedOperator {
 
   void emit_row(std::string_view line, int64_t weight) {
     const bool is_typed = block_ != nullptr && rows::is_binary_row(line);
+    if (is_typed && recorded_ != nullptr) put_weighted_line(json_line(layout_, line, &converted_), weight, recorded_);
     if (is_typed) block_->add(line.substr(0, line.size() - 1), weight);
     if (!is_typed || block_->is_full()) flush_rows();
     if (!is_typed) emit(json_line(layout_, line, &converted_), weight);
@@ -269,7 +275,6 @@ class UpsertsOperator final : public WeightedOperator {
   const rows::RowLayout layout_;
   const std::unique_ptr<rows::BinaryBlock> block_;
   SharedTable shared_;
-  bool has_indexed_rows_ = false;  // Those that it had before the first epoch of this incarnation.
   std::string line_, timed_line_, converted_;
 };
 }  // namespace

@@ -12,6 +12,7 @@
 #include "engine/spill/scratch.h"
 #include "engine/task/chunk_router.h"
 #include "format/text/field.h"
+#include "operators/weighted/table_rows.h"
 #include "rows/value/convert.h"
 
 namespace rs::weighted {
@@ -175,6 +176,7 @@ void WeightedOperator::log_erasure(Values values, std::string_view key) {
 
 void WeightedOperator::emit(std::string_view line, int64_t weight) {
   constexpr size_t kLongestWeight = 24;
+  if (recorded_ != nullptr) put_weighted_line(line, weight, recorded_);
   char* const begin = out_.line().append(line).append("i:").room(kLongestWeight);
   out_.line().added(static_cast<size_t>(std::to_chars(begin, begin + kLongestWeight, weight).ptr - begin));
   out_.end_line();

@@ -44,6 +44,12 @@ class WeightedOperator : public StatefulOperator {
   AggregateState* state() final { return &state_; }
   bool finals_follow_from_state() const final { return false; }
   Deadline deadline(const TimeProgress& progress) final { return has_stopped() ? Deadline() : next_deadline(progress); }
+  std::unique_ptr<AggregateState> copy_state() final { return state_.copy(); }
+  void record_results(std::string* to) final { recorded_ = to; }
+  bool suspend() final { return true; }
+  void take_over(StatefulOperator* former) override {
+    state_.take_over(&dynamic_cast<WeightedOperator&>(*former).state_);
+  }
 
  protected:
   using Group = OrderedStore::Group;
@@ -88,6 +94,7 @@ class WeightedOperator : public StatefulOperator {
   WeightedState state_;
   ClosedEpoch closed_;
   Scratch* const scratch_;
+  std::string* recorded_ = nullptr;  // An operator that emits blocks must append their rows to it.
 
  private:
   static constexpr uint64_t kWorkBetweenChecks = 32, kWorkOfBatch = 1 << 10, kWorkOfStep = 1 << 17;

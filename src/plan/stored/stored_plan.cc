@@ -8,7 +8,6 @@
 #include "base/fields.h"
 #include "base/released/revision.h"
 #include "engine/graph_check.h"
-#include "engine/source/input_slots.h"
 #include "engine/task/repair.h"
 #include "operators/stored_form.h"
 #include "plan/stored/definition.h"
@@ -280,10 +279,8 @@ Status check_repairs(const TaskSpec& task) {
 
 // Returns nothing if they are damaged.
 std::optional<std::vector<SlotUse>> take_slot_uses(stored::Plan* message) {
-  const int count = message->slot_generations_size(), inputs = message->input_slots_size();
-  if (std::cmp_greater(inputs, kMaxInputs) || message->slot_places_size() != count ||
-      (count > 0 && (std::cmp_not_equal(count, kMaxInputs) || inputs == 0)))
-    return std::nullopt;
+  const int count = message->slot_generations_size();
+  if (message->slot_places_size() != count) return std::nullopt;
   std::vector<SlotUse> uses;
   for (int slot = 0; slot < count; ++slot)
     uses.push_back({message->slot_generations(slot), message->slot_places(slot)});
@@ -307,11 +304,9 @@ bool has_places_in(const TappableStage& stage, size_t groups) {
 std::string encode_plan(StoredPlan plan) {
   Graph& graph = plan.graph;
   graph.joined.insert(graph.joined.begin(), {graph.source, graph.files});
-  const std::vector<SlotUse> uses = slot_uses(graph);
-  set_slot_uses({}, &graph);
   PlanSaver saver;
   saver.message(plan, saver.plan);
-  for (const SlotUse& use : uses) {
+  for (const SlotUse& use : graph.slot_uses) {
     saver.plan.add_slot_generations(use.generation);
     saver.plan.add_slot_places(use.place);
   }
@@ -340,7 +335,7 @@ StatusOr<StoredPlan> decode_plan(std::string_view bytes) {
                       {{"next", "run that version, on all nodes of a cluster"}});
   Graph& graph = plan.graph;
   if (!loader.is_valid || graph.joined.empty() || !uses) return damaged();
-  set_slot_uses(*uses, &graph);
+  graph.slot_uses = *uses;
   graph.source = std::move(graph.joined[0].source);
   graph.files = std::move(graph.joined[0].files);
   graph.joined.erase(graph.joined.begin());
@@ -377,6 +372,7 @@ void use_stored_tasks(Graph stored, Graph* graph) {
   graph->source_stages = std::move(stored.source_stages);
   graph->stage_groups = std::move(stored.stage_groups);
   graph->input_slots = std::move(stored.input_slots);
+  graph->slot_uses = std::move(stored.slot_uses);
   graph->dropped_inputs = std::move(stored.dropped_inputs);
   graph->isolates_failures = stored.isolates_failures;
   graph->result_inputs = std::move(stored.result_inputs);

@@ -30,6 +30,7 @@ class ChangingPlanner {
     // A gate would hide an error that an operator causes and takes back within one epoch (R2).
     if (workload.knob("updates").low == 0) options_.gates = Gates::kNone;
     has_circuits_ = workload.knob("circuits").low > 0;
+    keeps_circuit_ = workload.knob("live_updates").low > 0;
     options_.sources = is_sequential_ ? 1 : options_.cores;
     credit_bytes_ = workload.knob("credit_bytes").draw(&random_);
     window_epochs_ = static_cast<uint32_t>(workload.knob("window_epochs").draw(&random_));
@@ -64,6 +65,10 @@ class ChangingPlanner {
   StatusOr<NextLayout> plan(const ChangingQuery& query, const ComparedJob* before) {
     options_.has_circuit = has_circuits_ && random_.below(5) > 0;
     options_.cut_seed = has_circuits_ && random_.coin() ? random_.next() : 0;
+    if (keeps_circuit_ && random_.below(8) > 0) {
+      options_.has_circuit = true;
+      options_.cut_seed = 0;
+    }
     RS_ASSIGN_OR_RETURN(job, parsed_job(query));
     std::vector<ResolvedInput> inputs(job.inputs(), {.files = {input_file(1)}});
     inputs[0].files = {input_file(0)};
@@ -151,7 +156,7 @@ class ChangingPlanner {
   const std::vector<ChangeSpelling> spellings_;
   io::SimWorld& world_;
   io::SimRandom random_;
-  bool is_sequential_ = false, has_circuits_ = false;
+  bool is_sequential_ = false, has_circuits_ = false, keeps_circuit_ = false;
   PlanOptions options_;
   SourcePolicy policy_;
   uint64_t credit_bytes_ = 0, backlog_bytes_ = 0;
@@ -201,6 +206,7 @@ Job make_changing_job(const Workload& workload, io::SimWorld* world, Verdict* ve
   const auto all_ends =
       std::make_shared<ChangingEnds>(query, draw_change_log(input, &random), planner->is_sequential(), world, verdict);
   job.changes = all_ends;
+  job.updates_live = workload.knob("live_updates").low > 0;
   job.plan_again = [planner, input, ends = all_ends.get(), updates](const ComparedJob& before) {
     return updates ? planner->update(before, input, ends) : planner->plan(&before);
   };

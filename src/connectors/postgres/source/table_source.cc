@@ -159,7 +159,7 @@ class TableSource final : public Source {
   // A stored position may name places that no input has any longer, so the free ones count as dropped inputs.
   Status assign_places(const SourceContext& context, const std::map<size_t, SourceInput>& inputs,
                        Subscription* subscription) {
-    const std::vector<SlotUse> uses = slot_uses(*context.job);
+    const std::vector<SlotUse>& uses = context.job->slot_uses;
     const SourceInput vacant{.table = inputs.begin()->second.table, .is_dropped = true};
     subscription->inputs.assign(uses.empty() ? inputs.size() : uses.size(), vacant);
     std::vector<uint64_t> holders(uses.size());

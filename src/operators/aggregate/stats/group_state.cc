@@ -17,30 +17,38 @@ class GroupOperator final : public EpochOperator {
   GroupOperator(std::unique_ptr<GroupState> groups, const StatefulContext& context)
       : EpochOperator(context.chain),
         groups_(groups.get()),
-        state_(std::move(groups), context.scratch,
-               context.emit_changes ? spill::RunSet::Use::kLookups : spill::RunSet::Use::kScans),
+        state_(std::make_unique<SpillingState>(
+            std::move(groups), context.scratch,
+            context.emit_changes ? spill::RunSet::Use::kLookups : spill::RunSet::Use::kScans)),
         emit_changes_(context.emit_changes) {
     if (!emit_changes_) groups_->spill_single_values();
     if (emit_changes_ && context.scratch != nullptr) groups_->move_large_sets(context.scratch);
   }
 
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
-    for (size_t i = 0; !is_emitting_ && i < closing_.size(); ++i) RS_RETURN_IF_ERROR(state_.fold(*closing_[i].payload));
+    for (size_t i = 0; !is_emitting_ && i < closing_.size(); ++i)
+      RS_RETURN_IF_ERROR(state_->fold(*closing_[i].payload));
     if (emit_changes_ ? closed.partial : !closed.final) return true;
     Status emitted;
     const AggregateState::Lines sink = emitter(&emitted);
-    RS_ASSIGN_OR_RETURN(done, emit_changes_ ? state_.take_changed_step(sink) : state_.finals_step(sink));
-    if (closed.final && state_.keys() == 0) RS_RETURN_IF_ERROR(groups_->emit_for_no_input(emit_changes_, sink));
+    RS_ASSIGN_OR_RETURN(done, emit_changes_ ? state_->take_changed_step(sink) : state_->finals_step(sink));
+    if (closed.final && state_->keys() == 0) RS_RETURN_IF_ERROR(groups_->emit_for_no_input(emit_changes_, sink));
     RS_RETURN_IF_ERROR(emitted);
     is_emitting_ = !done;
     if (!done) wake->kind = io::Wake::Kind::kAgain;
     return done;
   }
-  AggregateState* state() override { return &state_; }
+  AggregateState* state() override { return state_.get(); }
+  bool suspend() override { return emit_changes_; }
+  void take_over(StatefulOperator* former) override {
+    auto& other = dynamic_cast<GroupOperator&>(*former);
+    std::swap(groups_, other.groups_);
+    std::swap(state_, other.state_);
+  }
 
  private:
-  GroupState* const groups_;  // It belongs to state_.
-  SpillingState state_;
+  GroupState* groups_;  // It belongs to state_.
+  std::unique_ptr<SpillingState> state_;
   const bool emit_changes_;
   bool is_emitting_ = false;  // The closing epoch is folded, and some of its results are out.
 };

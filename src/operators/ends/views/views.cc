@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "engine/errors/kept_errors.h"
 #include "engine/errors/row_errors.h"
 #include "engine/spill/scratch.h"
 #include "engine/task/stateful_operator.h"
@@ -84,13 +85,35 @@ std::string with_advice(const ErrorReport& error) {
   return error.message;
 }
 
+// The rows of views, followed by the other entries of a snapshot.
+class ViewsCopy final : public aggregate::SteppedState {
+ public:
+  ViewsCopy(views::Writer* writer, const std::optional<std::vector<uint64_t>>& ids, std::vector<std::string> entries)
+      : rows_(writer, ids), entries_(std::move(entries)) {}
+
+  Status fold(std::string_view /*payload*/) override { return absl::InternalError("a copy is only read"); }
+  size_t keys() const override { return 0; }
+  size_t bytes() const override { return 0; }
+
+ private:
+  StatusOr<bool> visit_step(const Groups& sink) const override {
+    RS_ASSIGN_OR_RETURN(
+        is_done, rows_.step([&sink](const views::Update& update) { sink(KeyGroup(0), entry_of_update(update)); }));
+    for (size_t i = 0; is_done && i < entries_.size(); ++i) sink(KeyGroup(0), entries_[i]);
+    return is_done;
+  }
+
+  mutable views::Writer::Copy rows_;
+  const std::vector<std::string> entries_;
+};
+
 class ViewsState final : public aggregate::PassiveState {
  public:
   ViewsState(const KeptViews& kept, const Scratch* scratch) : views_(kept.views), errors_(kept.views.size()) {
     StatusOr<std::unique_ptr<io::SortedFile>> file = io::MemorySortedFiles::create_private();
     if (scratch != nullptr && scratch->options().create_view_file) file = scratch->options().create_view_file();
     if (file.ok())
-      writer_.emplace(kept.views, *std::move(file));
+      writer_ = std::make_unique<views::Writer>(kept.views, *std::move(file));
     else
       failure_ = make_error(ErrorId::kViewFile,
                             absl::StrCat("could not create the file of the views: ", file.status().message()),
@@ -99,7 +122,7 @@ class ViewsState final : public aggregate::PassiveState {
 
   StatusOr<views::Writer*> writer() {
     if (!writer_) return failure_;
-    return &*writer_;
+    return writer_.get();
   }
   const std::vector<RowErrors>& errors() const { return errors_; }  // For each view.
   const views::Header* header() const { return writer_ ? &writer_->header() : nullptr; }
@@ -141,19 +164,39 @@ class ViewsState final : public aggregate::PassiveState {
     return Ok();
   }
 
-  StatusOr<bool> snapshot_step(const Groups& sink) override {
-    RS_ASSIGN_OR_RETURN(from, writer());
-    RS_ASSIGN_OR_RETURN(is_done, from->snapshot_step([&sink](const views::Update& update) {
-      sink(KeyGroup(0), entry_of_update(update));
-    }));
-    for (size_t view = 0; is_done && view < views_.size(); ++view)
-      if (!errors_[view].empty()) sink(KeyGroup(0), view_errors_entry(views_[view], 0, errors_[view]));
-    if (is_done && (has_unfilled_ || !shown_.empty())) sink(KeyGroup(0), entry_of_shown(0, has_unfilled_, shown_));
+  // Returns null if the file could not be created.
+  std::unique_ptr<AggregateState> copy(const std::optional<std::vector<uint64_t>>& ids = {}) {
+    std::vector<std::string> entries;
+    for (size_t view = 0; view < views_.size(); ++view)
+      if (!errors_[view].empty()) entries.push_back(view_errors_entry(views_[view], 0, errors_[view]));
+    if (has_unfilled_ || !shown_.empty()) entries.push_back(entry_of_shown(0, has_unfilled_, shown_));
     const ViewSwap swap = awaits_input_    ? ViewSwap::kAfterInput
                           : has_new_input_ ? ViewSwap::kBeforeInput
                                            : ViewSwap::kAtOnce;
-    for (int fill = 0; is_done && fill < fills_; ++fill) sink(KeyGroup(0), view_change_entry(swap));
+    entries.insert(entries.end(), static_cast<size_t>(fills_), view_change_entry(swap));
+    return writer_ ? std::make_unique<ViewsCopy>(writer_.get(), ids, std::move(entries)) : nullptr;
+  }
+
+  StatusOr<bool> snapshot_step(const Groups& sink) override {
+    RS_RETURN_IF_ERROR(writer().status());
+    if (snapshot_ == nullptr) snapshot_ = copy();
+    RS_ASSIGN_OR_RETURN(is_done, snapshot_->snapshot_step(sink));
+    if (is_done) snapshot_.reset();
     return is_done;
+  }
+
+  // The result is that of folding the log with this state's views.
+  void take_over(ViewsState* former, std::string description) {
+    RS_CHECK(former->writer_ && !former->is_changing(), "the former state has been suspended");
+    writer_ = std::move(former->writer_);
+    writer_->redefine(views_, std::move(description));
+    for (size_t view = 0; view < views_.size(); ++view)
+      if (const auto old = std::ranges::find(former->views_, views_[view].id, &views::Definition::id);
+          old != former->views_.end())
+        errors_[view] = former->errors_[static_cast<size_t>(old - former->views_.begin())];
+    shown_ = former->shown_;
+    has_unfilled_ = former->has_unfilled_;
+    writer_->set_unfilled(unfilled_views(), 0);
   }
 
   size_t keys() const override {
@@ -194,11 +237,15 @@ class ViewsState final : public aggregate::PassiveState {
   Status fold_shown(uint64_t epoch, bool has_unfilled, ByteReader* ids, views::Writer* writer) {
     has_unfilled_ = has_unfilled;
     for (shown_.clear(); !ids->done();) shown_.insert(ids->fixed<uint64_t>());
-    std::vector<uint32_t> unfilled;
-    for (uint32_t view = 0; has_unfilled && view < views_.size(); ++view)
-      if (!shown_.contains(views_[view].id)) unfilled.push_back(view);
-    writer->set_unfilled(std::move(unfilled), epoch);
+    writer->set_unfilled(unfilled_views(), epoch);
     return ids->ok() ? Ok() : aggregate::malformed_payload();
+  }
+
+  std::vector<uint32_t> unfilled_views() const {
+    std::vector<uint32_t> unfilled;
+    for (uint32_t view = 0; has_unfilled_ && view < views_.size(); ++view)
+      if (!shown_.contains(views_[view].id)) unfilled.push_back(view);
+    return unfilled;
   }
 
   // The log of the previous layout may have the swap of other views, whose difference can no longer be computed.
@@ -222,7 +269,8 @@ class ViewsState final : public aggregate::PassiveState {
   }
 
   const std::vector<views::Definition>& views_;
-  std::optional<views::Writer> writer_;
+  std::unique_ptr<views::Writer> writer_;
+  std::unique_ptr<AggregateState> snapshot_;  // While it is being written.
   Status failure_;
   std::vector<RowErrors> errors_;
   int fills_ = 0;  // Since the last swap.
@@ -237,6 +285,7 @@ class ViewsOperator final : public StatefulOperator {
       : views_(kept.views),
         in_views_(context.in_views),
         job_id_(context.job_id),
+        scratch_(context.scratch),
         state_(kept, context.scratch),
         net_(context.scratch) {}
 
@@ -255,6 +304,7 @@ class ViewsOperator final : public StatefulOperator {
   }
 
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
+    is_durable_ = false;
     RS_ASSIGN_OR_RETURN(writer, state_.writer());
     RS_ASSIGN_OR_RETURN(is_done, is_swapping_ ? state_.swap_step(closed.epoch.value) : apply_step(closed, writer));
     if (!is_done) wake->kind = io::Wake::Kind::kAgain;
@@ -263,11 +313,30 @@ class ViewsOperator final : public StatefulOperator {
     return is_done;
   }
 
-  // V6: until the swap, readers keep the file of the previous layout.
+  // V6: until the swap, readers keep the file of the previous layout, or its views if this operator has that file.
   Status note_durable() override {
     changes_.clear();
     RS_ASSIGN_OR_RETURN(writer, state_.writer());
-    return state_.is_changing() ? Ok() : writer->show();
+    is_durable_ = true;
+    if (state_.is_changing()) return state_.awaits_input() && writer->has_former_views() ? writer->show() : Ok();
+    writer->erase_step();  // A busy job has no time between its epochs.
+    return writer->show();
+  }
+
+  Status between_epochs(io::Wake* wake) override {
+    RS_ASSIGN_OR_RETURN(writer, state_.writer());
+    if (!is_durable_ || state_.is_changing() || !writer->erase_step()) return Ok();
+    wake->kind = io::Wake::Kind::kAgain;
+    return writer->show();
+  }
+
+  ViewsState& views_state() { return state_; }
+  std::unique_ptr<AggregateState> copy_state() override { return state_.copy(); }
+  void record_results(std::string* to) override { recorded_ = to; }
+  bool suspend() override { return state_.writer().ok() && !state_.is_changing() && (*state_.writer())->commit().ok(); }
+  void take_over(StatefulOperator* former) override {
+    state_.take_over(&dynamic_cast<ViewsOperator&>(*former).state_,
+                     scratch_ != nullptr ? scratch_->options().script_description : "");
   }
 
   std::string row_error() const override {
@@ -309,7 +378,7 @@ class ViewsOperator final : public StatefulOperator {
         .job_id = job_id_,
         .epoch = closed.epoch.value,
         .time_ns = closed.time_ns,
-        .ids = {writer->ids().begin(), writer->ids().begin() + std::ssize(views_)}};
+        .ids = result_ids()};
     if (next_ < closing_.size()) {
       lines_.clear();
       // A small entry lies in one record of the log, and so need not stay in memory during a recovery.
@@ -406,6 +475,7 @@ class ViewsOperator final : public StatefulOperator {
   }
 
   void log(std::string entry) {
+    if (recorded_ != nullptr) recorded_->append(entry);
     changes_.push_back({.kind = PayloadKind::kEntries, .payload = std::make_shared<std::string>(std::move(entry))});
   }
 
@@ -417,6 +487,9 @@ class ViewsOperator final : public StatefulOperator {
   const std::vector<views::Definition>& views_;
   const std::vector<uint32_t> in_views_;  // It is empty unless the job isolates failures.
   const uint64_t job_id_;
+  const Scratch* const scratch_;
+  std::string* recorded_ = nullptr;
+  bool is_durable_ = false;  // So is all that has been applied.
   ViewsState state_;
   weighted::NetChanges net_;  // Those of an epoch that takes several steps.
   bool wants_another_part_ = false;
@@ -447,6 +520,16 @@ const KeptViews* kept_views_of(const Graph& graph) {
   return fold != nullptr ? options_of<KeptViews>(*fold) : nullptr;
 }
 
+ViewsState& views_state_of(StatefulOperator* work) {
+  return dynamic_cast<ViewsOperator&>(*work->inner()).views_state();
+}
+
+views::Update fill_of(const std::vector<views::Definition>& views, std::string_view lines) {
+  views::Update update{.is_fill = true, .lines = lines};
+  for (const views::Definition& view : views) update.ids.push_back(view.id);
+  return update;
+}
+
 Status read_changes(std::string_view body, const std::function<void(uint64_t, std::string_view)>& take) {
   RS_ASSIGN_OR_RETURN(update, views::read_update(body));
   bool is_valid = true;
@@ -472,10 +555,32 @@ bool fills_from_views(const Graph& graph) {
 std::string view_change_entry(ViewSwap swap) { return entry_of(kChangeEntry, std::string(1, static_cast<char>(swap))); }
 
 std::string view_fill_entry(const std::vector<views::Definition>& views, std::string_view lines) {
-  views::Update update{.is_fill = true, .lines = lines};
-  for (const views::Definition& view : views) update.ids.push_back(view.id);
-  return entry_of_update(update);
+  return entry_of_update(fill_of(views, lines));
 }
+
+std::unique_ptr<AggregateState> copy_of_views(StatefulOperator* work, std::vector<uint64_t> ids) {
+  std::unique_ptr<AggregateState> rows = views_state_of(work).copy(std::move(ids));
+  const auto* const errors = dynamic_cast<const KeptErrors*>(work->state());
+  return errors != nullptr ? errors->copy_with(std::move(rows)) : std::move(rows);
+}
+
+bool awaits_swap(StatefulOperator* work) { return views_state_of(work).is_changing(); }
+
+Status stage_views(StatefulOperator* work, const std::vector<views::Definition>& next) {
+  RS_ASSIGN_OR_RETURN(writer, views_state_of(work).writer());
+  writer->stage(next);
+  return Ok();
+}
+
+Status add_staged_rows(StatefulOperator* work, const std::vector<views::Definition>& next, std::string_view lines) {
+  return views_state_of(work).writer().value()->add_staged_rows(fill_of(next, lines));
+}
+
+StatusOr<bool> index_staged_views(StatefulOperator* work) {
+  return views_state_of(work).writer().value()->index_step();
+}
+
+void drop_staged_views(StatefulOperator* work) { views_state_of(work).writer().value()->drop_staged(); }
 
 std::string view_errors_entry(const views::Definition& view, uint64_t epoch, const RowErrors& errors) {
   return entry_of_numbers(kErrorsEntry, view.id, epoch, errors.encode());

@@ -2,6 +2,7 @@
 // view: sinks. Its lines are those of views::Update, and it emits none.
 #pragma once
 #include <functional>
+#include <memory>
 #include <string_view>
 #include <vector>
 
@@ -26,6 +27,15 @@ enum class ViewSwap : char {
 std::string view_change_entry(ViewSwap swap);
 std::string view_fill_entry(const std::vector<views::Definition>& views, std::string_view lines);
 std::string view_errors_entry(const views::Definition& view, uint64_t epoch, const RowErrors& errors);
+
+// What a fill beside the job does with the operator of the views, between epochs (V9). See views::Writer for the last
+// four. The copy has the rows of these views, and the failed lines of all.
+std::unique_ptr<AggregateState> copy_of_views(StatefulOperator* work, std::vector<uint64_t> ids);
+bool awaits_swap(StatefulOperator* work);  // Nothing can be staged until then.
+Status stage_views(StatefulOperator* work, const std::vector<views::Definition>& next);
+Status add_staged_rows(StatefulOperator* work, const std::vector<views::Definition>& next, std::string_view lines);
+StatusOr<bool> index_staged_views(StatefulOperator* work);
+void drop_staged_views(StatefulOperator* work);
 
 // Reads a payload of that log. Both functions get the id of a view. The first gets each change as a weight, a space and
 // a row, and the second all errors that the view has from then on. Errors: kStateDamaged.
