@@ -97,8 +97,8 @@ class Topics:
         self.server.create_topic(topic)
         self.plain = None
 
-    def delete_before(self, topic, offset):
-        for done in self.server.admin().delete_records([self.kafka.TopicPartition(topic, 0, offset)]).values():
+    def delete_before(self, topic, offset, partition=0):
+        for done in self.server.admin().delete_records([self.kafka.TopicPartition(topic, partition, offset)]).values():
             done.result()
 
     def configure(self, topic, settings):
