@@ -320,6 +320,19 @@ def changing(job: Job, rows: int, waits: list[float]) -> Iterator[None]:
         waits.append(longest[0])
 
 
+def cause_snapshot(job: Job, client: Any) -> None:
+    """More than 32 statements make the job write a snapshot. That has ended when the oldest part of the journal is deleted."""
+    segments = sorted((job.folder / "state").glob("journal-*"))
+    for _ in range(17):
+        client.execute("CREATE MATERIALIZED VIEW passing AS SELECT max(id) FROM tiny")
+        client.execute("DROP MATERIALIZED VIEW passing")
+    deadline = time.monotonic() + PATIENCE_S
+    while len(segments) > 1 and segments[0].exists():
+        if time.monotonic() > deadline:
+            raise OSError("the job has written no snapshot")
+        time.sleep(0.01)
+
+
 def statements(options: argparse.Namespace) -> Result:
     """Statements beside a large table that changes"""
     rows = 10_000 if options.short else 5_000_000
@@ -328,9 +341,15 @@ def statements(options: argparse.Namespace) -> Result:
     work = {"create a view of the tiny table": ("CREATE MATERIALIZED VIEW one AS SELECT count(*) FROM tiny", "FROM one", 0),
             "create a view of the large table": ("CREATE MATERIALIZED VIEW total AS SELECT sum(id) FROM accounts",
                                                  "FROM total", rows * (rows - 1) // 2),
-            "drop that view": ("DROP MATERIALIZED VIEW total", "FROM one", 0)}
-    times: dict[str, list[float]] = {name: [] for name in ("first load", *work, "first answer after kill -9")}
-    waits: dict[str, list[float]] = {name: [] for name in work}
+            "drop that view": ("DROP MATERIALIZED VIEW total", "FROM one", 0),
+            "create a view with as many rows": ("CREATE MATERIALIZED VIEW next AS SELECT id, balance + 1 FROM accounts",
+                                                "SELECT id FROM next WHERE id = 1", 1),
+            "replace it": ("CREATE OR REPLACE MATERIALIZED VIEW next AS SELECT id, balance + 1 FROM accounts WHERE id > 1",
+                           "SELECT count(*) FROM next WHERE id = 1", 0),
+            "drop it": ("DROP MATERIALIZED VIEW next", "FROM one", 0)}
+    snapshot = "34 small statements, and a snapshot"
+    times: dict[str, list[float]] = {name: [] for name in ("first load", *work, snapshot, "first answer after kill -9")}
+    waits: dict[str, list[float]] = {name: [] for name in (*work, snapshot)}
     log = "".join(f'{{"id":{account},"balance":0}}\n' for account in range(rows))
     with PostgresServer({}) as server:
         for _ in range(MIN_RUNS):
@@ -346,6 +365,10 @@ def statements(options: argparse.Namespace) -> Result:
                             if client.execute(query).fetchone() != (answer,):
                                 raise OSError(f"{query} is wrong")
                             times[name].append(time.monotonic() - start)
+                    with changing(job, rows - 1, waits[snapshot]):
+                        start = time.monotonic()
+                        cause_snapshot(job, client)
+                        times[snapshot].append(time.monotonic() - start)
                 job.kill()
                 job.command.remove(script)
                 start = time.monotonic()
