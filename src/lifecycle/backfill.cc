@@ -4,6 +4,7 @@
 
 #include "connectors/remaining_input.h"
 #include "engine/source/input_slots.h"
+#include "lifecycle/fingerprint.h"
 #include "lifecycle/result_history.h"
 #include "lifecycle/served_rows.h"
 #include "operators/ends/gate/gate.h"
@@ -27,7 +28,10 @@ class BackfillPlanner {
  public:
   BackfillPlanner(const Graph& before, const std::vector<std::optional<uint32_t>>& origins, const Graph& after)
       : origins_(origins),
+        old_(before),
         groups_(after),
+        old_prints_(old_),
+        prints_(groups_),
         old_views_(views_of(before)),
         views_(views_of(after)),
         needs_(groups_.size()) {
@@ -51,9 +55,13 @@ class BackfillPlanner {
       return {!is_kept, is_kept};
     }
     if (const weighted::Gate* const gate = weighted::gate_of(task)) {
-      const bool takes_difference = gate->sinks.at(place_of(edge)).lines != weighted::GatedSink::Lines::kOrdered;
-      const bool is_new = !origins_[groups_.sinks_of_gate(edge.to).at(place_of(edge))];
-      return {.wanted = false, .forbidden = !is_new && !(takes_difference && groups_.has_weights(edge))};
+      const uint32_t sink = groups_.sinks_of_gate(edge.to).at(place_of(edge));
+      if (gate->sinks.at(place_of(edge)).lines == weighted::GatedSink::Lines::kOrdered)
+        return {.wanted = false, .forbidden = origins_[sink].has_value()};
+      // The fill takes back the whole old result of a changed sink, so that sink needs all rows of the new one.
+      const bool is_kept = origins_[sink] && old_prints_.of_edges(old_.edges_of_sink(*origins_[sink])) ==
+                                                 prints_.of_edges(groups_.edges_of_sink(sink));
+      return {!is_kept, is_kept};
     }
     if (origins_[edge.to]) return {.wanted = false, .forbidden = true};
     return task.sink ? HistoryNeeds() : needs_[edge.to];
@@ -61,7 +69,8 @@ class BackfillPlanner {
 
  private:
   const std::vector<std::optional<uint32_t>>& origins_;
-  const GroupGraph groups_;
+  const GroupGraph old_, groups_;
+  const Fingerprints old_prints_, prints_;
   const std::vector<views::Definition> old_views_, views_;
   std::vector<HistoryNeeds> needs_;  // By group.
 };
