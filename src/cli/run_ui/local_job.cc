@@ -92,7 +92,8 @@ bool LocalJob::observe(const RunView& view) {
   const int64_t now_ns = clock_.now_ns();
   sample_programs(view, now_ns);
   if (now_ns < next_report_ns_ && !view.is_last) return false;
-  next_report_ns_ = now_ns + kSecond;
+  // The first report of a later layout says that all views are starting, which is true only for a moment.
+  next_report_ns_ = now_ns + (next_report_ns_ == 0 && record_.layout > 0 ? 20 * kMillisecond : kSecond);
   report(view, now_ns);
   monitor_.observe(record_, leader_.reports(record_), now_ns, clock_.wall_ns());
   return true;
