@@ -156,8 +156,9 @@ class Fill::Steps {
     std::optional<CircuitChanges> changes = setup_.queue->take_changes();
     if (!changes && !(has_drained_ && awaits_changes_)) return absl::UnavailableError("the circuit has no changes");
     is_last_round_ = has_drained_ && !setup_.queue->progress().has_changes;
+    changes_.results.clear();
     if (changes) changes_ = *std::move(changes);
-    if (!changes || (has_drained_ && broken(Variant::kFillMissesChanges))) changes_.results.clear();
+    if (has_drained_ && broken(Variant::kFillMissesChanges)) changes_.results.clear();
     set_epoch(changes_.epoch, changes_.time_ns);
     awaits_changes_ = false;
     return true;
