@@ -20,7 +20,7 @@ class HeldState::Parts {
   ~Parts() { close().IgnoreError(); }
 
   Status open_journal() {
-    if (journal != nullptr && !journal->get()->status().ok()) close().IgnoreError();
+    if (journal != nullptr && (!lasts || !journal->get()->status().ok())) close().IgnoreError();
     if (journal != nullptr) return Ok();
     RS_ASSIGN_OR_RETURN(opened, OpenJournal::open(folder->path(), directory.get()));
     journal = std::move(opened);
@@ -110,7 +110,7 @@ void HeldState::attach(EmbeddedJob* job) {
 
 Status HeldState::end_job(EmbeddedJob* job) {
   Parts& held = *parts_;
-  if (!held.lasts) return held.close();
+  if (!held.lasts) return held.journal->close();  // The job's tasks use its queue until they are destroyed.
   held.updates->attach(nullptr, nullptr);
   held.update = held.updates->take();
   const Status status = held.journal->get()->sync();
