@@ -12,25 +12,19 @@
 #include "engine/errors/rejected_rows.h"
 #include "engine/log/task_log.h"
 #include "engine/task/lost_commits.h"
+#include "engine/task/sink_failure.h"
 
 namespace rs {
 namespace {
 constexpr size_t kBacklogAppendsAtOnce = 8;
 constexpr uint64_t kBacklogPartBytes = 32U << 20;
 constexpr int64_t kDrainPatienceNs = 2 * kSecond;
-constexpr int64_t kFirstReopenNs = kSecond, kLongestReopenNs = 30 * kSecond;
 
 std::string origin_in_piece(const Backlog::Piece& piece, uint64_t begin) {
   if (!piece.place) return absl::StrCat("epoch ", piece.epoch.value);
   InputPlace place = *piece.place;
   if (place.exact) place.offset += begin;
   return place_text(place);
-}
-
-std::string message_with_advice(const Status& why) {
-  const ErrorReport report = report_of(why);
-  const auto next = std::ranges::find(report.details, "next", &ErrorDetails::value_type::first);
-  return next == report.details.end() ? report.message : absl::StrCat(report.message, "; ", next->second);
 }
 }  // namespace
 
@@ -136,17 +130,13 @@ StatusOr<int64_t> BacklogSink::deliver() {
 // An output without tokens would get the rows before a rejected one again with each attempt.
 void BacklogSink::close_after_failure(const Status& why, int64_t now_ns) {
   const bool would_repeat_rows = error_id(why) == ErrorId::kRowRejected && !sink_->keeps_tokens();
-  const int64_t pause_ns = std::min(kFirstReopenNs << std::min(failures_++, 8U), kLongestReopenNs);
-  reopen_ns_ = would_repeat_rows ? kNever : now_ns + pause_ns;
+  reopen_ns_ = would_repeat_rows ? kNever : now_ns + pause_after_sink_failures(++failures_);
   sink_.reset();
   is_open_ = false;
   appends_.clear();
   committed_ = 0;
   rejected_.clear();
-  host_.world.events->task_waits_for_server(host_.id, "");
-  const std::string failure = message_with_advice(why);
-  if (std::exchange(failure_, failure) != failure)
-    host_.world.events->task_noted(host_.id, "a sink has failed, and its rows are waiting: " + failure);
+  note_sink_failure(why, host_.id, host_.world.events, &failure_);
 }
 
 Status BacklogSink::step_output(int64_t* timer_ns) {
