@@ -99,7 +99,7 @@ class Subscription final : public ResultRows {
     if (is_within_epoch || !snapshot->has_changes_from(view_, place_))
       return pgwire::sql_error(ErrorId::kQueryLimit, "72000",
                                place_.epoch <= snapshot->header().failed_until[view_]
-                                   ? "the view had an error for a time, so it had no changes to send"
+                                   ? "the view had an error for a time, or was replaced by one with too many other rows"
                                    : "the subscription has fallen behind the changes that are kept",
                                "connect again, and subscribe anew");
     if (place_.epoch > snapshot->header().epoch) return Ok();

@@ -228,6 +228,7 @@ void Writer::change_row(Pending* change) {
   put_counted_row({after, change->row()}, &value_);
   after == 0 ? file_->erase(change->key()) : file_->put(change->key(), value_);
   note_for_copies(change->key(), change->row(), change->weight);
+  for (Comparison& comparison : comparisons_) comparison.note_change(change->key(), change->row_bytes);
   View& view = *views_[change->view];
   const Change counts{before, after, change->row()};
   if (view.successor != nullptr) {
@@ -307,6 +308,29 @@ void Writer::swap_row(View* old, std::string_view key, std::string_view value) {
   file_->erase(key);
 }
 
+// Returns true after the last of the rows. Only the subscribers of this view start over if those are too many.
+bool Writer::swap_compared_rows(View* old, Comparison* comparison) {
+  constexpr size_t kKeysOfSwapStep = 8192;
+  if (comparison->is_too_large()) {
+    const auto place = std::ranges::find(views_, old->successor, &std::unique_ptr<View>::get) - views_.begin();
+    header_.failed_until.at(static_cast<size_t>(place)) = header_.epoch;
+    return true;
+  }
+  const auto row_of = [this](const View& view, const std::string& key) {
+    const std::optional<std::string_view> value = file_->get(table_prefix(view.tables[0].number) + key);
+    return value ? read_counted_row(*value) : CountedRow();
+  };
+  for (size_t keys = 0; keys < kKeysOfSwapStep; ++keys) {
+    const std::optional<std::string> key = comparison->take_key();
+    if (!key) return true;
+    const CountedRow before = row_of(*old, *key), after = row_of(*old->successor, *key);
+    if (before.count == after.count || broken(Variant::kSwapWithoutDifference)) continue;
+    const std::string row(before.count != 0 ? before.row : after.row);  // Keeping a change may write to the file.
+    keep_change(old->successor, {before.count, after.count, row});
+  }
+  return false;
+}
+
 StatusOr<bool> Writer::swap_step() {
   RS_RETURN_IF_ERROR(write_pending());
   while (swapped_views_ < views_.size() && views_[swapped_views_]->successor == nullptr) ++swapped_views_;
@@ -315,10 +339,19 @@ StatusOr<bool> Writer::swap_step() {
     swapped_views_ = 0;
     swap_phase_ = SwapPhase::kNewRows;
     swap_from_.clear();
+    comparisons_.clear();
     is_replacing_ = false;
     return true;
   }
   View* const old = views_[swapped_views_].get();
+  for (Comparison& comparison : comparisons_) {
+    if (!comparison.is_of(table_prefix(old->tables[0].number)) || !comparison.is_valid()) continue;
+    if (swap_compared_rows(old, &comparison)) ++swapped_views_;
+    store_piece();
+    has_changed_ = true;
+    RS_RETURN_IF_ERROR(file_status());
+    return false;
+  }
   const bool is_old = swap_phase_ == SwapPhase::kOldRows;
   const std::string prefix = table_prefix((is_old ? old : old->successor)->tables[0].number);
   std::vector<std::pair<std::string, std::string>> entries;

@@ -14,6 +14,7 @@
 
 #include "io/sorted_file.h"
 #include "rows/formats/format.h"
+#include "views/comparison.h"
 #include "views/definition.h"
 #include "views/fractions.h"
 #include "views/layout.h"
@@ -67,7 +68,9 @@ class Writer {
   // Each is called after show(), and before anything else is applied.
   void stage(const std::vector<Definition>& next);
   Status add_staged_rows(const Update& fill);  // REQUIRES: all its lines are those of new views.
-  StatusOr<bool> index_step();                 // It is quicker after most rows. Returns true once all are indexed.
+  // It is quicker after most rows. Returns true once all are indexed, and compared with those that they replace.
+  StatusOr<bool> index_step();
+
   void drop_staged();
   // V10: makes these the views. Until the replacing ends, if one begins, commits show the former ones instead, of which
   // only those that stay get changes. It does not touch the file, so any thread may call it.
@@ -114,6 +117,7 @@ class Writer {
   Status read_lines(const Update& update);
   void keep_change(View* view, const Change& change);
   void swap_row(View* old, std::string_view key, std::string_view value);
+  bool swap_compared_rows(View* old, Comparison* comparison);
   void begin_key(View* view, size_t table, std::string_view row);
   Table new_table(std::vector<uint32_t> order);
   void drop_tables(std::span<const Table> tables);
@@ -158,6 +162,7 @@ class Writer {
   size_t swapped_views_ = 0;  // An index into views_.
   SwapPhase swap_phase_ = SwapPhase::kNewRows;
   std::string swap_from_;
+  std::vector<Comparison> comparisons_;  // They last from the staging to the swap.
   std::vector<Pending> pending_;  // Changes that no subscriber gets wait here, so that many are written in one order.
   size_t pending_bytes_ = 0;
   rows::Arena pending_arena_;

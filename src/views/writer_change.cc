@@ -73,6 +73,7 @@ void Writer::stage(const std::vector<Definition>& next) {
 
 void Writer::drop_staged() {
   if (!staging_) return;
+  comparisons_.clear();
   for (; views_.size() > staging_->first_view; views_.pop_back()) drop_tables(views_.back()->tables);
   for (const std::unique_ptr<View>& view : std::span(views_).first(header_.rows.size())) {
     const size_t shown = 1 + view->definition.indexes.size();
@@ -94,6 +95,9 @@ void Writer::begin_indexes() {
   for (const Definition& next : staging_.value().views) {
     const auto view = std::ranges::find(views_, next.id, [](const auto& each) { return each->definition.id; });
     std::vector<Table>& tables = (*view)->tables;
+    for (const std::unique_ptr<View>& old : std::span(views_).first(header_.rows.size()))
+      if (old->definition.id == next.replaces && old->tables[0].order == tables[0].order)
+        comparisons_.emplace_back(old->tables[0].number, tables[0].number);
     size_t number = 0;
     for (const Index& index : next.indexes) {
       const auto equal = std::ranges::count(std::span(next.indexes).first(++number), index.columns, &Index::columns);
@@ -120,7 +124,7 @@ StatusOr<bool> Writer::index_step() {
     RS_RETURN_IF_ERROR(commit());
     return false;
   }
-  return true;
+  return std::ranges::all_of(comparisons_, [this](Comparison& each) { return each.scan_step(file_.get()); });
 }
 
 Status Writer::scan_for_index(View* view, size_t table) {

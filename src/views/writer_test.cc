@@ -68,6 +68,50 @@ TEST(ViewWriter, RowsAndIndexesAreTheSumOfTheUpdates) {
   }
 }
 
+// The staged view is compared in several steps, between which both views change.
+TEST(ViewWriter, SubscribersGetTheDifferenceToAStagedView) {
+  io::MemorySortedFiles files;
+  std::vector<Definition> views = two_views({});
+  Writer writer(views, files.create(1));
+  std::mt19937_64 random(94);
+  RowCounts shown, staged;
+  const auto changes = [&random](RowCounts* rows, int count) {
+    std::string lines;
+    for (int line = 0; line < count; ++line) {
+      const std::string row = row_with(random() % 60'000);
+      const int64_t weight = rows->contains(row) && random() % 3 == 0 ? -1 : 1;
+      if (((*rows)[row] += weight) == 0) rows->erase(row);
+      absl::StrAppend(&lines, "0 ", weight, " ", row, "\n");
+    }
+    return lines;
+  };
+  uint64_t epoch = 1;
+  ASSERT_EQ(writer.apply({.epoch = epoch, .is_filled = true, .ids = {1}, .lines = changes(&shown, 50'000)}), Ok());
+  ASSERT_EQ(writer.show(), Ok());
+  views[0].replaces = std::exchange(views[0].id, 3);
+  writer.stage(views);
+  ASSERT_EQ(writer.add_staged_rows({.is_fill = true, .ids = {3}, .lines = changes(&staged, 90'000)}), Ok());
+  for (bool is_compared = false; !is_compared;) {
+    is_compared = writer.index_step().value();
+    ASSERT_EQ(writer.apply({.epoch = ++epoch, .ids = {1}, .lines = changes(&shown, 300)}), Ok());
+    ASSERT_EQ(writer.show(), Ok());
+    ASSERT_EQ(writer.add_staged_rows({.is_fill = true, .ids = {3}, .lines = changes(&staged, 300)}), Ok());
+  }
+  EXPECT_GT(epoch, 3U);
+  writer.redefine(views, "");
+  writer.begin_replacing();
+  ASSERT_EQ(writer.apply({.epoch = ++epoch, .ids = {3}, .lines = changes(&staged, 300)}), Ok());
+  while (!writer.swap_step().value()) {
+  }
+  ASSERT_EQ(writer.show(), Ok());
+  ChangePlace place{epoch};
+  const auto follow = [&shown](uint64_t, const Change& change) {
+    if ((shown[std::string(change.row)] += change.after - change.before) == 0) shown.erase(std::string(change.row));
+  };
+  ASSERT_EQ(Snapshot::take(&files)->read_changes(0, SIZE_MAX, &place, follow), Ok());
+  EXPECT_TRUE(shown == staged);
+}
+
 TEST(ViewWriter, ANegativeCountIsFoundBeforeTheViewsAreFilled) {
   Writer writer(two_views({}), io::MemorySortedFiles::create_private());
   ASSERT_EQ(writer.apply({.epoch = 1, .ids = {1}, .lines = "0 -1 " + row_with(1) + "\n"}), Ok());
