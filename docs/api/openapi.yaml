@@ -1353,6 +1353,7 @@ components:
         changes: { type: array, items: { type: string }, description: "only in the response to an update: what it changes" }
         changes_views: { type: boolean, description: "only in the response to an update: present if it changes the served views" }
         reads_history: { type: boolean, description: "only in the response to an update: present if new results read the earlier rows of a log" }
+        backfilled_views: { type: array, items: { type: string }, description: "only in the response to an update: the views among those results, unless an input is replayed" }
         notices: { type: array, items: { type: string }, description: "only in the response to an update: how far back each backfill reaches" }
         failed_update: { type: string, description: "why the last update was given up, if it was" }
         facts:

@@ -195,6 +195,7 @@ StatusOr<ApiReply> post_update(const ApiRequest& request, const NodeService& nod
                  json["changes"] = answer.changes;
                  if (answer.changes_views) json["changes_views"] = true;
                  if (answer.reads_history) json["reads_history"] = true;
+                 if (!answer.backfilled_views.empty()) json["backfilled_views"] = answer.backfilled_views;
                  if (!answer.notices.empty()) json["notices"] = answer.notices;
                  return json_reply(json);
                });

@@ -197,6 +197,7 @@ struct JobAnswer {
   std::optional<uint64_t> committed = {};             // Of kTaskLogs: the last epoch that all tasks and outputs have.
   std::vector<uint64_t> state_keys = {};              // For each task, if the leader was asked for them.
   bool changes_views = false, reads_history = false;  // Of kUpdate, as in JobChange.
+  std::vector<std::string> backfilled_views = {};     // The same.
   std::vector<std::string> notices = {};
 };
 

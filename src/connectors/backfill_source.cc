@@ -1,6 +1,8 @@
 #include "connectors/backfill_source.h"
 
 #include <algorithm>
+#include <ranges>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -12,17 +14,33 @@
 namespace rs {
 namespace {
 constexpr std::string_view kBackfillMark = "BKF1";  // Names the format. Complete or not is the byte after it.
+// Live rows wait behind the splits of the history that are under way, so those are limited once there are live rows.
+constexpr uint64_t kMostOpenHistoryBytes = 4U << 20;
+
+struct DueBackfill {
+  uint32_t id = 0;
+  std::string config = {};
+  bool operator==(const DueBackfill&) const = default;
+};
+template <class Fields>
+void fields_of(DueBackfill& due, Fields& f) {
+  f(due.id, due.config);
+}
 
 struct BackfillPosition {
   bool complete = false;
   std::string live = {};
   uint32_t begun = 0;
-  // While that backfill goes on: the config and the position of its source, which has all splits of the epoch.
+  // While that backfill goes on: the config and the position of its source, which has the splits of the epoch,
+  // except for those with these numbers.
   std::string config = {}, history = {};
+  std::vector<uint64_t> live_splits = {};
+  std::vector<DueBackfill> due = {};  // The later backfills whose ends have been fixed.
 };
 template <class Fields>
 void fields_of(BackfillPosition& position, Fields& f) {
   f(position.complete, position.live, position.begun, position.config, position.history);
+  f.tail(position, &BackfillPosition::live_splits, &BackfillPosition::due);
 }
 
 // The records from before the first backfill have only the position of the connector.
@@ -56,14 +74,23 @@ BackfillSource::BackfillSource(const SourceContext& context, Open open)
       backfill_(*backfill_of_input(context)),
       live_(open_(context_)) {
   for (const OutputSpec& output : context.graph.tasks[context.task.value].outputs)
-    if (output.backfill != 0) due_.insert(output.backfill);
+    if (output.backfill != 0) due_[output.backfill].takes_any_order &= output.takes_any_order;
 }
 
-void BackfillSource::open_history(uint32_t id, std::string config) {
+// A live row reaches all outputs, so each backfill must know that it ends before that row.
+bool BackfillSource::takes_live_rows() const {
+  if (holds_live_rows_) return is_live();
+  const auto allows_them = [](const Due& due) { return due.takes_any_order && !due.config.empty(); };
+  return (history_ == nullptr || history_->takes_any_order) &&
+         std::ranges::all_of(due_ | std::views::values, allows_them);
+}
+
+void BackfillSource::open_history(uint32_t id, Due due) {
   history_ = std::make_unique<History>();
   history_->id = id;
+  history_->takes_any_order = due.takes_any_order;
   Graph& graph = history_->graph = context_.graph;
-  graph.source.config = std::move(config);
+  graph.source.config = std::move(due.config);
   graph.source.endless = false;
   graph.source.skip_missing = true;  // Retention may delete the oldest rows at any moment.
   history_->source = open_({.graph = graph,
@@ -87,20 +114,25 @@ Status BackfillSource::restore(std::span<const LoggedSource> records) {
     if (position->begun != last.begun) history.clear();
     last = *std::move(position);
     live.emplace_back(logged).record.position = last.live;
-    for (const Split& split : logged.record.shares.at(0).splits) {
-      next_number_ = split.number + 1;
-      if (!last.config.empty()) history_splits_[split.number] = last.begun;
-    }
+    const std::vector<Split>& splits = logged.record.shares.at(0).splits;
+    if (!splits.empty()) next_number_ = splits.back().number + 1;
     if (last.config.empty()) continue;
-    live.back().record.shares[0].splits.clear();
+    const auto is_live_split = [&last](const Split& split) {
+      return std::ranges::binary_search(last.live_splits, split.number) && !broken(Variant::kBackfillTakesLiveSplits);
+    };
     history.emplace_back(logged).record.position = last.history;
+    std::erase_if(live.back().record.shares[0].splits, std::not_fn(is_live_split));
+    std::erase_if(history.back().record.shares[0].splits, is_live_split);
+    for (const Split& split : history.back().record.shares[0].splits) history_splits_[split.number] = {last.begun};
   }
   RS_RETURN_IF_ERROR(live_->restore(live));
   begun_ = broken(Variant::kBackfillForgotten) && last.config.empty() ? 0 : last.begun;
-  const bool goes_on = !last.config.empty() && due_.contains(begun_);  // An update may have dropped its outputs.
+  for (DueBackfill& known : last.due)
+    if (due_.contains(known.id)) due_[known.id].config = std::move(known.config);
+  const auto begun = due_.extract(begun_);  // An update may have dropped its outputs.
   due_.erase(due_.begin(), due_.upper_bound(begun_));
-  if (!goes_on) return Ok();
-  open_history(begun_, std::move(last.config));
+  if (last.config.empty() || !begun) return Ok();
+  open_history(begun_, {begun.mapped().takes_any_order, std::move(last.config)});
   return history_->source->restore(history);
 }
 
@@ -110,12 +142,16 @@ Status BackfillSource::advance() {
     failpoint("backfill.ended");
     history_.reset();
   }
-  if (history_ != nullptr || due_.empty()) return Ok();
-  RS_ASSIGN_OR_RETURN(
-      config, live_->history_config(backfill_.config.empty() ? context_.graph.source.config : backfill_.config));
-  if (config.empty()) return Ok();
-  begun_ = due_.extract(due_.begin()).value();
-  open_history(begun_, std::move(config));
+  for (Due& due : due_ | std::views::values) {
+    if (!due.config.empty()) continue;
+    RS_ASSIGN_OR_RETURN(
+        config, live_->history_config(backfill_.config.empty() ? context_.graph.source.config : backfill_.config));
+    due.config = std::move(config);
+  }
+  if (history_ != nullptr || due_.empty() || due_.begin()->second.config.empty()) return Ok();
+  auto next = due_.extract(due_.begin());
+  begun_ = next.key();
+  open_history(begun_, std::move(next.mapped()));
   return history_->source->restore({});
 }
 
@@ -128,16 +164,27 @@ StatusOr<int64_t> BackfillSource::discover() {
   return std::min(live_ns, history_ns);
 }
 
-StatusOr<Offer> BackfillSource::poll(const Demand& demand) {
-  if (!is_live() && (history_ == nullptr || history_->has_ended)) return Offer{.kind = Offer::Kind::kRetry};
-  Demand numbered = demand;
-  numbered.number = std::max(demand.number, next_number_);
-  RS_ASSIGN_OR_RETURN(offer, present().poll(numbered));
-  if (offer.kind == Offer::Kind::kSplit) next_number_ = numbered.number + 1;
-  if (history_ == nullptr) return offer;
+StatusOr<Offer> BackfillSource::poll_live(const Demand& demand) {
+  if (!takes_live_rows()) return Offer{.kind = Offer::Kind::kRetry};
+  RS_ASSIGN_OR_RETURN(offer, live_->poll(demand));
+  if (offer.kind == Offer::Kind::kSplit) live_splits_.push_back(demand.number);
+  if (history_ != nullptr && offer.kind == Offer::Kind::kSplit) history_->has_met_live_rows = history_->has_turn = true;
+  if (is_live()) return offer;
+  offer.last = false;
+  return offer.kind == Offer::Kind::kEnd ? Offer{.kind = Offer::Kind::kRetry} : offer;
+}
+
+StatusOr<Offer> BackfillSource::poll_history(const Demand& demand) {
+  if (history_ == nullptr || history_->has_ended) return Offer{.kind = Offer::Kind::kRetry};
+  history_->has_turn = false;
+  uint64_t open_bytes = 0;
+  if (history_->has_met_live_rows)
+    for (const HistorySplit& split : history_splits_ | std::views::values) open_bytes += split.bytes;
+  if (open_bytes >= kMostOpenHistoryBytes) return Offer{.kind = Offer::Kind::kRetry};
+  RS_ASSIGN_OR_RETURN(offer, history_->source->poll(demand));
   if (offer.kind == Offer::Kind::kSplit) {
     failpoint("backfill.read");
-    history_splits_[numbered.number] = history_->id;
+    history_splits_[demand.number] = {history_->id, offer.lines.size()};
   }
   history_->has_ended = std::exchange(offer.last, false) || offer.kind == Offer::Kind::kEnd;
   if (offer.kind == Offer::Kind::kEnd) offer.kind = Offer::Kind::kRetry;
@@ -145,13 +192,35 @@ StatusOr<Offer> BackfillSource::poll(const Demand& demand) {
   return offer;
 }
 
+// The two connectors take turns for as long as both have rows.
+StatusOr<Offer> BackfillSource::poll(const Demand& demand) {
+  Demand numbered = demand;
+  numbered.number = std::max(demand.number, next_number_);
+  const bool is_history_first = history_ != nullptr && history_->has_turn;
+  RS_ASSIGN_OR_RETURN(offer, is_history_first ? poll_history(numbered) : poll_live(numbered));
+  if (offer.kind != Offer::Kind::kSplit && !is_live()) {
+    RS_ASSIGN_OR_RETURN(other, is_history_first ? poll_live(numbered) : poll_history(numbered));
+    if (other.kind != Offer::Kind::kWait) offer = other;
+  }
+  if (offer.kind == Offer::Kind::kSplit) next_number_ = numbered.number + 1;
+  return offer;
+}
+
+Status BackfillSource::verify(std::span<const Split> splits) {
+  std::vector<Split> live, history;
+  for (const Split& split : splits)
+    if (!is_gone(split)) (backfill_of(split) == 0 ? live : history).push_back(split);
+  if (history_ != nullptr) RS_RETURN_IF_ERROR(history_->source->verify(history));
+  return live_->verify(live);
+}
+
 bool BackfillSource::is_input_done(size_t input) const {
   return due_.empty() && present().is_input_done(input) && live_->is_input_done(input);
 }
 
-// No partition is idle or finished during a backfill, because its live rows are still to come.
+// No partition is idle or finished while the live rows wait, because those are still to come.
 void BackfillSource::partitions(const std::function<void(const PartitionInfo&)>& each) {
-  if (is_live()) return live_->partitions(each);
+  if (takes_live_rows()) return live_->partitions(each);
   std::set<uint64_t> listed;
   const auto list = [&](const PartitionInfo& partition) {
     if (listed.insert(partition.id).second) each({.id = partition.id, .name = partition.name});
@@ -169,7 +238,11 @@ std::string BackfillSource::position() {
   if (history_ != nullptr) require_complete_position();  // The two sources would never write complete ones together.
   BackfillPosition position{.live = live_->position(), .begun = begun_};
   position.complete = live_->is_complete(position.live);
+  std::vector<uint64_t> live_splits = std::exchange(live_splits_, {});
+  for (const auto& [id, due] : due_)
+    if (!due.config.empty()) position.due.push_back({id, due.config});
   if (history_ != nullptr) {
+    position.live_splits = std::move(live_splits);
     position.config = history_->graph.source.config;
     position.history = history_->source->position();
     RS_CHECK(!position.config.empty() && history_->source->is_complete(position.history), "the record stands alone");
@@ -184,7 +257,7 @@ bool BackfillSource::is_complete(std::string_view position) const {
 
 uint32_t BackfillSource::backfill_of(const Split& split) {
   const auto found = history_splits_.find(split.number);
-  return found != history_splits_.end() ? found->second : 0;
+  return found != history_splits_.end() ? found->second.backfill : 0;
 }
 
 void BackfillSource::acknowledge(const Split& split) {

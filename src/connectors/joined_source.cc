@@ -156,9 +156,15 @@ Status JoinedSource::reopen(uint64_t inputs, std::span<const LoggedSource> recor
     if (!input.state.outage.empty()) note_outage(i, "");
     std::erase_if(shared_, [&input](const auto& each) { return each.second.get() == input.source->connection(); });
     input.ended = false;
+    const auto* const backfill = dynamic_cast<const BackfillSource*>(input.source.get());
+    input.resumes = backfill != nullptr && backfill->mixes_rows();
+    input.reads_history_first |= input.resumes;
   }
   for (const size_t i : numbers) inputs_[i]->source.reset();
-  for (const size_t i : numbers) open_input(i);
+  for (const size_t i : numbers) {
+    open_input(i);
+    if (inputs_[i]->reads_history_first) dynamic_cast<BackfillSource&>(*inputs_[i]->source).hold_live_rows();
+  }
   std::erase_if(unacknowledged_, [&](const Split& split) {
     return split.number >= recorded_below_ && (inputs >> input_of_file(split.file) & 1) != 0;
   });
@@ -233,6 +239,7 @@ Status JoinedSource::restore(std::span<const LoggedSource> records) {
 StatusOr<int64_t> JoinedSource::discover() {
   int64_t earliest_ns = kNever;
   for (size_t i = 0; i < inputs_.size(); ++i) {
+    if (std::exchange(inputs_[i]->resumes, false)) inputs_[i]->state.lines_left = UINT64_MAX;
     if (is_paused(i) || (is_input_done(i) && !inputs_[i]->source->traits().partitioned)) continue;
     StatusOr<int64_t> found = inputs_[i]->source->discover();
     inputs_[i]->state.has_failed = !found.ok();

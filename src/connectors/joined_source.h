@@ -53,6 +53,7 @@ class JoinedSource final : public Source, SeparateInputs {
     return source_of(split.file).partition_name(within_input(split));
   }
   const std::string& name(uint32_t file) override { return source_of(file).name(file_in_input(file)); }
+  const std::string& name_of(const Split& split) override { return source_of(split.file).name_of(within_input(split)); }
   std::string place(const Split& split, const Fault& fault) override;
   bool names_lines(const Split& split) override { return source_of(split.file).names_lines(within_input(split)); }
   uint32_t backfill_of(const Split& split) override { return source_of(split.file).backfill_of(within_input(split)); }
@@ -67,6 +68,9 @@ class JoinedSource final : public Source, SeparateInputs {
     State state;
     bool ended = false;
     bool was_current = false;
+    // It has failed while a backfill was mixed with its live rows. It then goes on at once, with the history first,
+    // because a bad live line must not keep the new views from their rows.
+    bool reads_history_first = false, resumes = false;
     std::vector<size_t> tables;  // The inputs that must have been current once before this one is read.
     uint64_t offered_bytes = 0;
     std::vector<int64_t> levels;  // For each reader: the watermark of the last partition that it was offered.

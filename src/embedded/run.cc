@@ -144,7 +144,8 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(plan_change());
     const JobChange& change = next_->change;
-    UpdateReport report{change.lines, change.warnings};
+    UpdateReport report{change.lines,         change.warnings, change.changes_views,
+                        change.reads_history, change.notices,  change.backfilled_views};
     if (report.changes.empty()) report.changes.emplace_back("change only the text of the job");
     if (!change.filled.empty() && counts_rows)
       report.changes.push_back(reading_line(

@@ -74,7 +74,7 @@ struct RunOptions {
 struct UpdateReport {
   std::vector<std::string> changes = {}, warnings = {};
   bool changes_views = false, reads_history = false;  // See JobChange.
-  std::vector<std::string> notices = {};
+  std::vector<std::string> notices = {}, backfilled_views = {};
 };
 
 struct Progress {

@@ -41,7 +41,8 @@ Status restore_stage(const StageIdentity& recorded, StageSpec* stage) {
 
 void report_plan(const JobChange& change, const RunWatch& watch) {
   if (watch.planned)
-    watch.planned({change.lines, change.warnings, change.changes_views, change.reads_history, change.notices});
+    watch.planned({change.lines, change.warnings, change.changes_views, change.reads_history, change.notices,
+                   change.backfilled_views});
 }
 }  // namespace
 

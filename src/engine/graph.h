@@ -87,7 +87,8 @@ struct OutputSpec {
   AppendedErrors appended_errors = AppendedErrors::kFail;
   // The quarantine takes those errors instead. One that is added to a plan does not, because a replay would differ.
   bool prefers_quarantine = false;
-  uint32_t backfill = 0;  // In a source: the Backfill::id of the one that it takes, or zero.
+  uint32_t backfill = 0;         // In a source: the Backfill::id of the one that it takes, or zero.
+  bool takes_any_order = false;  // It has a backfill, and may get live rows before that has ended (V8).
 };
 
 struct ProgramSpec {

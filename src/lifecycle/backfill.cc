@@ -6,6 +6,7 @@
 #include "engine/source/input_slots.h"
 #include "lifecycle/fingerprint.h"
 #include "lifecycle/result_history.h"
+#include "lifecycle/row_order.h"
 #include "lifecycle/served_rows.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/ends/views/views.h"
@@ -24,6 +25,14 @@ uint32_t last_backfill(const Graph& graph, uint32_t slot) {
   return found != backfills.end() ? found->id : 0;
 }
 
+// Returns the id of the old view whose rows this one has, if there is such a view, and otherwise its own.
+uint64_t id_of_rows(const Graph& after, size_t place) {
+  const uint64_t id = views_of(after).at(place).id;
+  const std::vector<ViewFill::Copy> copies = view_fill_of(after).copies;
+  const auto copy = std::ranges::find(copies, id, &ViewFill::Copy::to);
+  return copy != copies.end() ? copy->from : id;
+}
+
 class BackfillPlanner {
  public:
   BackfillPlanner(const Graph& before, const std::vector<std::optional<uint32_t>>& origins, const Graph& after)
@@ -33,7 +42,6 @@ class BackfillPlanner {
         old_prints_(old_),
         prints_(groups_),
         old_views_(views_of(before)),
-        views_(views_of(after)),
         needs_(groups_.size()) {
     for (uint32_t group = groups_.size(); group-- > 1;) {
       const TaskSpec& task = groups_.task(group);
@@ -51,7 +59,8 @@ class BackfillPlanner {
     const TaskSpec& task = groups_.task(edge.to);
     if (edge.output->refused) return {};
     if (edge.to == groups_.views()) {
-      const bool is_kept = std::ranges::count(old_views_, views_.at(place_of(edge)).id, &views::Definition::id) > 0;
+      const bool is_kept =
+          std::ranges::count(old_views_, id_of_rows(groups_.graph(), place_of(edge)), &views::Definition::id) > 0;
       return {!is_kept, is_kept};
     }
     if (const weighted::Gate* const gate = weighted::gate_of(task)) {
@@ -71,7 +80,7 @@ class BackfillPlanner {
   const std::vector<std::optional<uint32_t>>& origins_;
   const GroupGraph old_, groups_;
   const Fingerprints old_prints_, prints_;
-  const std::vector<views::Definition> old_views_, views_;
+  const std::vector<views::Definition> old_views_;
   std::vector<HistoryNeeds> needs_;  // By group.
 };
 
@@ -79,7 +88,7 @@ class BackfillPlanner {
 GroupEdges former_edges(const GroupGraph& old, const GroupGraph& groups, const GroupEdge& edge, uint32_t origin) {
   if (edge.to != groups.views()) return old.edges_into(origin);
   const std::vector<views::Definition> views = views_of(old.graph());
-  const auto same = std::ranges::find(views, views_of(groups.graph()).at(place_of(edge)).id, &views::Definition::id);
+  const auto same = std::ranges::find(views, id_of_rows(groups.graph(), place_of(edge)), &views::Definition::id);
   return same != views.end() ? old.edges_of_view(static_cast<size_t>(same - views.begin())) : GroupEdges();
 }
 }  // namespace
@@ -147,11 +156,43 @@ void continue_backfills(const Graph& before, const std::vector<std::optional<uin
       after->tasks[0].backfills.push_back(backfill);
 }
 
+void mark_unordered_backfills(Graph* graph) {
+  if (graph->tasks[0].backfills.empty()) return;
+  const GroupGraph groups(*graph);
+  std::set<uint32_t> awaited;  // T9: a temporal join takes an input whose live rows are current for a complete one.
+  for (uint32_t group = 1; group < groups.size(); ++group)
+    if (awaits_table(groups.task(group))) awaited.merge(trace_result(groups, groups.edges_into(group)).groups);
+  for (uint32_t group = 1; group < groups.size(); ++group)
+    for (const GroupEdge* edge : groups.edges_into(group))
+      if (edge->output->backfill != 0 && !awaited.contains(group) && gives_results_in_any_order(groups, *edge))
+        for (OutputSpec* const output : groups.outputs_of(*edge, graph)) output->takes_any_order = true;
+}
+
 bool reads_history(const Graph& before, const Graph& after) {
   const std::set<uint32_t> added = new_slots(before, after);
   for (size_t input = 0; input < after.inputs() && after.isolates_failures; ++input)
     if (added.contains(slot_of_input(after, input)) && has_history(after.source_of(input))) return true;
   return begins_backfill(before, after);
+}
+
+std::vector<std::string> views_that_read_history(const Graph& before, const Graph& after) {
+  if (!reads_history(before, after)) return {};
+  const GroupGraph groups(after);
+  const std::set<uint32_t> added = new_slots(before, after);
+  const auto reads_it = [&](const GroupEdge* edge) {
+    if (edge->from != 0) return false;
+    const uint32_t slot = slot_of_input(after, edge->output->input);
+    return added.contains(slot) ? has_history(after.source_of(edge->output->input))
+                                : edge->output->backfill > last_backfill(before, slot);
+  };
+  const std::vector<views::Definition> views = views_of(after);
+  std::vector<std::string> names;
+  for (size_t view = 0; view < views.size(); ++view) {
+    GroupEdges edges = groups.edges_of_view(view);
+    for (const uint32_t group : trace_result(groups, edges).groups) edges.append_range(groups.edges_into(group));
+    if (views[view].name != views::kIdleView && std::ranges::any_of(edges, reads_it)) names.push_back(views[view].name);
+  }
+  return names;
 }
 
 bool begins_backfill(const Graph& before, const Graph& after) {

@@ -3,6 +3,7 @@
 #pragma once
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "engine/graph.h"
@@ -21,7 +22,9 @@ void set_backfill_config(uint32_t slot, const std::string& config, Graph* graph)
 
 // The backfills of earlier updates may not have ended, so each output keeps its own.
 void continue_backfills(const Graph& before, const std::vector<std::optional<uint32_t>>& origins, Graph* after);
+void mark_unordered_backfills(Graph* graph);  // Sets OutputSpec::takes_any_order.
 
 bool begins_backfill(const Graph& before, const Graph& after);
 bool reads_history(const Graph& before, const Graph& after);  // It begins one, or reads a log from its beginning.
+std::vector<std::string> views_that_read_history(const Graph& before, const Graph& after);
 }  // namespace rs

@@ -67,7 +67,8 @@ struct FillSide {
   FillSide(const FillSetup& setup, const FillSide& old)
       : graph(setup.after),
         prints(graph),
-        served(ServedRows({old.graph, old.prints}, {graph, prints}, setup.origins, fills_from_views(setup.after))),
+        served(
+            ServedRows({old.graph, old.prints}, {graph, prints}, setup.origins, view_fill_of(setup.after).reads_rows)),
         past(graph, groups_with_origin(setup.origins), new_slots(setup.before, setup.after),
              {&*served, groups_that_gain_expiry(old.graph, graph, setup.origins)}) {}
 
@@ -306,8 +307,14 @@ class Fill::Steps {
     }
   }
 
-  // These steps precede those of all nodes. A repair (E24) may have given the view rows of another query.
   void connect_served(const GroupEdge& edge, FillNode* to) {
+    const ServedRoute& route = *new_.served.value().route_of(edge);
+    read_view(route.view.id);
+    served_.connect(route, &to->input);
+  }
+
+  // These steps precede those of all nodes. A repair (E24) may have given the view rows of another query.
+  void read_view(uint64_t id) {
     if (served_.empty()) {
       load_views();
       steps_.emplace_back([this]() -> StatusOr<bool> {
@@ -317,10 +324,8 @@ class Fill::Steps {
                           {{"next", "correct the failing stage first, and make the other changes in a second update"}});
       });
     }
-    const ServedRoute& route = *new_.served.value().route_of(edge);
-    served_.connect(route, &to->input);
     for (MemberRead& read : reads_)
-      if (read.member == views_task(setup_.before)) read.view_ids.push_back(route.view.id);
+      if (read.member == views_task(setup_.before)) read.view_ids.push_back(id);
   }
 
   void load_views() {
@@ -336,9 +341,15 @@ class Fill::Steps {
       for (const uint32_t sink : new_.graph.sinks_of_gate(group)) connect_sink(sink, &node);
     if (group != new_.graph.views()) return;
     const std::vector<views::Definition> views = views_of(setup_.after), old_views = views_of(setup_.before);
-    for (size_t view = 0; view < views.size(); ++view)
-      if (std::ranges::count(old_views, views[view].id, &views::Definition::id) == 0)
+    const std::vector<ViewFill::Copy> copies = view_fill_of(setup_.after).copies;
+    for (size_t view = 0; view < views.size(); ++view) {
+      if (const auto copy = std::ranges::find(copies, views[view].id, &ViewFill::Copy::to); copy != copies.end()) {
+        read_view(copy->from);
+        served_.copy(*std::ranges::find(old_views, copy->from, &views::Definition::id), view, &node.input);
+      } else if (std::ranges::count(old_views, views[view].id, &views::Definition::id) == 0) {
         connect(&new_, new_.graph.edges_of_view(view), &node);
+      }
+    }
   }
 
   // The old result of a sink that upserts is the state of its converter. That of another one is computed again.

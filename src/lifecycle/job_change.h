@@ -34,7 +34,8 @@ struct JobChange {
   std::set<size_t> replayed = {};                    // The new inputs that are read again.
   bool changes_views = false;                        // Their definitions differ.
   bool reads_history = false;  // New results get the earlier rows of a log after the change has taken effect.
-  std::vector<std::string> notices = {};  // Those of `lines` that say how far back a backfill reaches (V8).
+  std::vector<std::string> backfilled_views = {};  // The views among those. It is empty if an input is replayed.
+  std::vector<std::string> notices = {};           // Those of `lines` that say how far back a backfill reaches (V8).
 };
 
 // Fails with kUpdateRefused, which names the difference, if the positions or the state would lose their meaning.

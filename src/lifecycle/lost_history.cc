@@ -26,8 +26,8 @@ std::string cause_of_loss(const RebuiltResult& result, const InputChanges& input
   for (const uint32_t slot : replaced_slots(result.all_before, result.all_after, inputs))
     if (!result.all_before.changing.contains(slot) || !inputs.next_slots.contains(slot)) left.insert(slot);
   if (!left.empty())
-    return absl::StrCat("the rows that were read from ", inputs.names.at(*left.begin()),
-                        " would be discarded, because another source takes its place");
+    return absl::StrCat("it would lose the rows that were read from ", inputs.names.at(*left.begin()),
+                        ", because another source takes its place");
   for (const auto& [slot, remaining] : inputs.replayed) {
     if (!before.slots.contains(slot)) continue;
     if (!remaining.missing.empty() && (!remaining.has_current_rows || before.needs_versions)) return remaining.missing;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "engine/source/input_slots.h"
+#include "lifecycle/row_order.h"
 #include "lifecycle/served_rows.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/weighted/specs.h"
@@ -51,7 +52,7 @@ bool PastRows::has_rows_for_totals(uint32_t group) const {
     if (how != Way::kNone && how != Way::kServed && !computes_totals(edge->from)) return false;
     has_rows |= how != Way::kNone;
   }
-  return has_rows && inherited_.served->can_compute_totals(group);
+  return has_rows && can_compute_totals(graph_, group);
 }
 
 uint32_t PastRows::slot_of(const GroupEdge& edge) const { return slot_of_input(graph_.graph(), edge.output->input); }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <span>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -22,6 +21,7 @@
 #include "lifecycle/fingerprint.h"
 #include "lifecycle/kept_measures.h"
 #include "lifecycle/lost_history.h"
+#include "lifecycle/missed_slots.h"
 #include "lifecycle/past_rows.h"
 #include "lifecycle/renamed_views.h"
 #include "lifecycle/served_rows.h"
@@ -66,45 +66,21 @@ StatusOr<JobChange> with_kept_states(const Graph& before, const ChangeOptions& o
   for (const uint32_t group : joins_to_fill(before, *after, change.groups)) change.filled.push_back(group);
   std::ranges::sort(change.filled);
   continue_backfills(before, change.groups, after);
+  mark_unordered_backfills(after);
   RS_RETURN_IF_ERROR(continue_backlogs(before, options.accepts_loss, &change, after));
   return change;
 }
 
-void set_views(std::vector<views::Definition> views, Graph* graph, bool fills_from_views = false) {
+void set_views(std::vector<views::Definition> views, Graph* graph, ViewFill fill = {}) {
   if (const std::optional<TaskId> task = views_task(*graph))
-    graph->tasks[task->value].fold = views_verb(std::move(views), fills_from_views);
+    graph->tasks[task->value].fold = views_verb(std::move(views), std::move(fill));
 }
 
 // An update cannot replace the last sink of a job.
 const char* other_output_advice(const TaskSpec& sink) {
-  return sink.sink.value().branch_id != 0 ? "give that sink another name in this update"
+  return sink.sink.value().branch_id != 0 ? "give that sink another name, in an update with the whole script or job"
                                           : "leave that sink as it is, and add another one for the new result; or "
                                             "start over with --fresh and a new output";
-}
-
-// Slots that the job no longer reads are left out.
-void add_missed_slots(std::set<uint32_t> slots, const std::vector<TaskId>& tasks, Graph* graph) {
-  const std::vector<uint32_t>& known = graph->tasks[tasks[0].value].missed_slots;
-  const std::vector<uint32_t>& used = graph->input_slots;
-  slots.insert(known.begin(), known.end());
-  std::erase_if(slots, [&used](uint32_t slot) { return !used.empty() && std::ranges::count(used, slot) == 0; });
-  for (const TaskId task : tasks) graph->tasks[task.value].missed_slots.assign(slots.begin(), slots.end());
-}
-
-void continue_missed_slots(const GroupGraph& before, const GroupGraph& groups, const Origins& origins, Graph* after) {
-  for (uint32_t group = 0; group < groups.size(); ++group) {
-    if (!origins[group]) continue;
-    const std::vector<uint32_t>& missed = before.task(*origins[group]).missed_slots;
-    add_missed_slots({missed.begin(), missed.end()}, groups.tasks(group), after);
-  }
-}
-
-// Those of the sources are left out, because no replay can bring their rows back.
-std::set<uint32_t> all_missed_slots(const Graph& graph) {
-  std::set<uint32_t> slots;
-  for (const TaskSpec& task : std::span(graph.tasks).subspan(graph.sources.size()))
-    slots.insert(task.missed_slots.begin(), task.missed_slots.end());
-  return slots;
 }
 
 // For each group, the names of the views and sinks that its rows reach. `views` are those of the graph.
@@ -168,7 +144,7 @@ class Rebuild {
       if (measures.loses_expiry) plan_lost_expiry(group);
     }
     for (const std::string& view : read_views_) change->lines.push_back("read the rows of the view " + view);
-    if (!read_views_.empty()) set_views(views_of(after_), &after_, true);
+    set_views(views_of(after_), &after_, {!read_views_.empty(), copied_views_});
     change->filled.assign(filled_.begin(), filled_.end());
     for (const auto& [group, slots] : missed_) add_missed_slots(slots, new_.tasks(group), &after_);
     return Ok();
@@ -399,20 +375,22 @@ class Rebuild {
     bool has_new_view = false;
     for (size_t place = 0; place < views.size(); ++place) {
       views::Definition& view = views[place];
-      const size_t old_place = view_origins_[place].value_or(old_views.size());
+      const std::optional<size_t> replaced = view_before_pending(old_views, view_origins_[place], view);
+      const size_t old_place = replaced.value_or(view_origins_[place].value_or(old_views.size()));
+      const bool is_copy = replaced && has_rows_of(view_origins_[place].value(), place);
       const auto old = old_views.begin() + static_cast<std::ptrdiff_t>(old_place);
       const bool has_columns = old != old_views.end() && old->schema == view.schema;
       const GroupEdges edges = new_.edges_of_view(place);
       const std::string name = kViewPrefix + view.name;
       const GroupEdges old_edges = old != old_views.end() ? old_.edges_of_view(old_place) : GroupEdges();
       const bool is_same = old != old_views.end() && old_prints_.of_edges(old_edges) == prints_.of_edges(edges);
-      if (!is_same && has_columns && only_gains_guards(edges, prints_, old_edges, old_prints_)) {
+      if (!is_copy && !is_same && has_columns && only_gains_guards(edges, prints_, old_edges, old_prints_)) {
         view.id = old->id;
         has_new_view = true;
         list_view(view, "keep " + name + ", and pass the rows on which it has failed through its new query");
         continue;
       }
-      if (is_same && can_read_rows(view, edges, *old)) {
+      if (!is_copy && is_same && can_read_rows(view, edges, *old)) {
         view.id = old->id;
         view.replaces = old->replaces;
         list_view(view, old->name != view.name ? absl::StrCat("rename ", kViewPrefix, old->name, " to ", view.name)
@@ -423,9 +401,15 @@ class Rebuild {
       // The layout cannot be the seed, because a short name and a seed can cancel each other in this hash.
       // A restored job counts its layouts anew, so the number alone could repeat the id that the view has.
       view.id = hash64(absl::StrCat(options_.layout, "/", view.name, "/", old == old_views.end() ? 0 : old->id)) | 3;
-      if (past_->gap(edges).slots.empty()) view.id &= ~uint64_t{1};  // See began_with_all_rows().
+      if (is_copy ? began_with_all_rows(old_views[*view_origins_[place]]) : past_->gap(edges).slots.empty())
+        view.id &= ~uint64_t{1};  // See began_with_all_rows().
       view.replaces = has_columns ? old->id : 0;
       has_new_view = true;
+      if (is_copy) {
+        copied_views_.push_back({old_views[*view_origins_[place]].id, view.id});
+        list_view(view, "give " + name + " the rows of its pending copy");
+        continue;
+      }
       if (old != old_views.end() && view.name != views::kIdleView)
         changed_[name] = {old_edges, edges, false, began_with_all_rows(*old)};
       need(new_.views().value(), edges, name);
@@ -434,10 +418,16 @@ class Rebuild {
     for (views::Definition& view : views)
       if (has_new_view && std::ranges::count(old_views, view.id, &views::Definition::id) > 0) view.replaces = 0;
     for (size_t old = 0; old < old_views.size(); ++old)
-      if (std::ranges::count(view_origins_, std::optional(old)) == 0)
+      if (std::ranges::count(view_origins_, std::optional(old)) == 0 &&
+          std::ranges::count(views, old_views[old].name, &views::Definition::name) == 0)
         list_view(old_views[old], "drop the view " + old_views[old].name);
     if (has_new_view) filled_.insert(new_.views().value());
     set_views(std::move(views), &after_);
+  }
+
+  bool has_rows_of(size_t old_place, size_t place) const {
+    return old_prints_.of_edges(old_.edges_of_view(old_place)) == prints_.of_edges(new_.edges_of_view(place)) &&
+           views_of(job_.graph)[old_place].schema == views_of(after_)[place].schema;
   }
 
   void list_view(const views::Definition& view, const std::string& line) {
@@ -493,10 +483,11 @@ class Rebuild {
     const PastRows::Gap lost = gap_of_result(*origin);
     const bool can_leave_rows = !lost.has_deletions && !past_->gap(edges).has_deletions;
     if (!lost.slots.empty() && (options_.history != History::kFromNow || !can_leave_rows))
-      return make_error(ErrorId::kUpdateRefused,
-                        "the rows that " + name + " has got are not kept, so they cannot be taken back",
-                        {{"next", absl::StrCat(can_leave_rows ? "add --from-now to leave them in it; or " : "",
-                                               other_output_advice(new_.task(sink)))}});
+      return make_error(
+          ErrorId::kUpdateRefused, "the rows that " + name + " has got are not kept, so they cannot be taken back",
+          {{"next",
+            absl::StrCat(can_leave_rows ? "add --from-now (in psql: WITH NO DATA) to leave them in it; or " : "",
+                         other_output_advice(new_.task(sink)))}});
     change_->lines.push_back(with_history("send " + name + " the difference to its new result", edges));
     return Ok();
   }
@@ -528,6 +519,7 @@ class Rebuild {
   std::optional<ServedRows> served_;
   std::optional<PastRows> past_;
   std::set<std::string> read_views_;  // The old views whose rows the fill reads.
+  std::vector<ViewFill::Copy> copied_views_;
   std::set<uint32_t> filled_, seen_;
   std::map<uint32_t, KeptMeasures> changed_measures_;  // Of the groups that keep a state with other measures.
   std::map<uint32_t, std::set<uint32_t>> missed_;      // By group.
@@ -676,6 +668,8 @@ StatusOr<std::vector<std::string>> other_choices(const ComparedJob& before, cons
         absl::StrAppend(&advice, ", but the result will have only what is there now: ", remaining.missing);
   }
   if (choices.empty() && !obstacle.ok()) return obstacle;
+  if (error_id(obstacle) == ErrorId::kServerAway)
+    choices.insert(choices.begin(), "repeat this when the source is back (" + report_of(obstacle).message + ")");
   return choices;
 }
 
@@ -694,6 +688,7 @@ StatusOr<JobChange> rebuild_job(const ComparedJob& before, const JobIdentity& id
   for (const std::string& loss : rebuild.losses) change.warnings.push_back("this update changes " + loss);
   change.changes_views = views_of(before.graph) != views_of(*after);
   change.reads_history = reads_history(before.graph, *after);
+  if (change.replayed.empty()) change.backfilled_views = views_that_read_history(before.graph, *after);
   list_inputs(before, identity, *after, &change);
   list_limits(before.graph, *after, &change.lines);
   if (change.lines.empty()) change.lines.emplace_back("keep all states, and change only the plan");

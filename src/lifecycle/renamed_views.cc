@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "base/pending_name.h"
 #include "operators/ends/views/views.h"
 #include "operators/verb.h"
 
@@ -54,6 +55,13 @@ std::vector<views::Definition> with_next_names(std::vector<views::Definition> ol
     old_views[old].name = next != origins.end() ? views[static_cast<size_t>(next - origins.begin())].name : "";
   }
   return old_views;
+}
+
+std::optional<size_t> view_before_pending(const std::vector<views::Definition>& old_views, std::optional<size_t> origin,
+                                          const views::Definition& view) {
+  if (!origin || old_views[*origin].name != pending_name(absl::AsciiStrToLower(view.name))) return std::nullopt;
+  const auto old = std::ranges::find(old_views, view.name, &views::Definition::name);
+  return old != old_views.end() ? std::optional<size_t>(old - old_views.begin()) : std::nullopt;
 }
 
 bool can_read_rows(const views::Definition& view, const GroupEdges& edges, const views::Definition& old) {

@@ -20,4 +20,8 @@ std::vector<views::Definition> with_next_names(std::vector<views::Definition> ol
 // True if the stored rows of `old` are also valid for `view`, provided that its edges compute the same values.
 bool can_read_rows(const views::Definition& view, const GroupEdges& edges, const views::Definition& old);
 
+// If the origin of the view is a pending copy, this returns the place of the old view with its name, if there is one.
+std::optional<size_t> view_before_pending(const std::vector<views::Definition>& old_views, std::optional<size_t> origin,
+                                          const views::Definition& view);
+
 }  // namespace rs

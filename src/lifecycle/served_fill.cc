@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "format/text/scan.h"
 #include "lifecycle/served_values.h"
 #include "operators/ends/views/views.h"
 #include "rows/value/convert.h"
@@ -33,7 +34,14 @@ void ServedFill::connect(const ServedRoute& route, FillInput* input) {
   view.readers.emplace_back(route, input, &spool_);
 }
 
-// No row of these views is ever deleted, so the log's changes need not be summed.
+void ServedFill::copy(const views::Definition& view, size_t place, FillInput* views) {
+  View& own = views_[view.id];
+  own.name = view.name;
+  own.copy = views;
+  own.copy_prefix = absl::StrCat(place, " ");
+}
+
+// No row of a view with routes is ever deleted, so the log's changes need not be summed.
 Status ServedFill::fold(std::string_view payload) {
   if (views_.empty()) return Ok();
   const auto take_row = [this](uint64_t id, std::string_view line) {
@@ -70,8 +78,16 @@ StatusOr<bool> ServedFill::step() {
   } else if (!view.chunks.empty()) {
     RS_ASSIGN_OR_RETURN(chunk, loaded(std::move(view.chunks.front())));
     view.chunks.pop_front();
-    sending_ = *chunk.payload;
+    sending_ = view.readers.empty() ? "" : *chunk.payload;
     sent_bytes_ = 0;
+    if (view.copy != nullptr) {
+      std::string lines;
+      for_each_line(*chunk.payload, [&](std::string_view line) {
+        lines.append(view.copy_prefix).append(line).push_back('\n');
+        ++rows_;
+      });
+      view.copy->chunks.push_back(spool_.keep(make_chunk(Epoch(), Origin(), PayloadKind::kLines, std::move(lines), 0)));
+    }
   } else {
     for (Reader& reader : view.readers) reader.route.finish({});
     ++sent_views_;

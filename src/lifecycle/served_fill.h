@@ -23,6 +23,8 @@ class ServedFill final : public aggregate::PassiveState {
 
   bool empty() const { return views_.empty(); }
   void connect(const ServedRoute& route, FillInput* input);  // Both must outlive this.
+  // Passes the rows as they are to the view at this place of the new plan. The old one may also have lost rows.
+  void copy(const views::Definition& view, size_t place, FillInput* views);
 
   Status fold(std::string_view payload) override;
   // Returns true after the last rows. Errors: kUpdateRefused, and that of a row on which a route fails.
@@ -42,6 +44,8 @@ class ServedFill final : public aggregate::PassiveState {
     std::string name;
     std::vector<DataType> types;
     std::deque<Reader> readers;
+    FillInput* copy = nullptr;
+    std::string copy_prefix;  // Of each line for that input.
     RowErrors errors;
     std::deque<Chunk> chunks;  // Each line has the number of copies of a row, a space and that row.
     std::string lines;         // Those that are in no chunk yet.

@@ -6,11 +6,9 @@
 #include "base/hash.h"
 #include "engine/source/input_slots.h"
 #include "lifecycle/result_history.h"
+#include "lifecycle/row_order.h"
 #include "lifecycle/served_values.h"
-#include "operators/aggregate/stats/specs.h"
-#include "operators/ends/gate/gate.h"
 #include "operators/ends/views/views.h"
-#include "operators/weighted/unordered_rows.h"
 #include "plan/lowering/isolation.h"
 
 namespace rs {
@@ -29,13 +27,6 @@ bool lacks_no_rows(const GroupGraph& graph, const views::Definition& view, const
   return began_with_all_rows(view) || std::ranges::none_of(missed, [&](uint32_t slot) { return slots.contains(slot); });
 }
 
-bool sums_rows_in_any_order(const TaskSpec& task) {
-  if (task.fold && weighted::is_distinct_rows(*task.fold)) return true;
-  const VerbFacts facts = facts_of(task.fold);
-  return facts.aggregates != nullptr && facts.timing == nullptr && task.emit_changes &&
-         !facts.aggregates->follows_order();
-}
-
 }  // namespace
 
 bool began_with_all_rows(const views::Definition& view) {
@@ -49,30 +40,9 @@ ServedRows::ServedRows(Plan before, Plan after, const std::vector<std::optional<
       is_allowed_(is_allowed && reports_all_failed_rows(before.graph.graph()) &&
                   reports_all_failed_rows(after.graph.graph())) {}
 
-bool ServedRows::takes_rows_in_any_order(const GroupEdge& edge) const {
-  const TaskSpec& task = new_.graph.task(edge.to);
-  if (edge.output->clock || !task.fold) return false;
-  if (const weighted::Gate* const gate = weighted::gate_of(task))
-    return gate->sinks.at(place_of(edge)).lines == weighted::GatedSink::Lines::kWeights;
-  return edge.to == new_.graph.views() || sums_rows_in_any_order(task) || weighted::keeps_rows_in_any_order(*task.fold);
-}
-
-// Totals replace each other, so only a converter can take them. Without measures, each key is one appended row.
-bool ServedRows::can_compute_totals(uint32_t group) const {
-  if (!sums_rows_in_any_order(new_.graph.task(group))) return false;
-  const StatsSpec* const stats = facts_of(new_.graph.task(group).fold).aggregates;
-  const bool has_measures = stats != nullptr && !stats->aggregations.empty();
-  for (uint32_t later = group + 1; later < new_.graph.size(); ++later)
-    for (const GroupEdge* edge : new_.graph.edges_into(later))
-      if (edge->from == group &&
-          !(has_measures ? facts_of(new_.graph.task(later).fold).takes_upserts : takes_rows_in_any_order(*edge)))
-        return false;
-  return true;
-}
-
 bool ServedRows::has_all_rows_for_totals(uint32_t group) const {
   const auto has_route = [this](const GroupEdge* edge) { return route_of(*edge) != nullptr; };
-  return std::ranges::all_of(new_.graph.edges_into(group), has_route) && can_compute_totals(group);
+  return std::ranges::all_of(new_.graph.edges_into(group), has_route) && can_compute_totals(new_.graph, group);
 }
 
 const std::vector<ServedRows::Candidate>& ServedRows::candidates() const {
@@ -119,7 +89,7 @@ std::optional<ServedRoute> ServedRows::find_route(const GroupEdge& edge) const {
 }
 
 const ServedRoute* ServedRows::route_of(const GroupEdge& edge) const {
-  if (!is_allowed_ || new_.graph.has_weights(edge) || !takes_rows_in_any_order(edge)) return nullptr;
+  if (!is_allowed_ || new_.graph.has_weights(edge) || !takes_rows_in_any_order(new_.graph, edge)) return nullptr;
   const auto [found, is_new] = routes_.try_emplace(&edge);
   if (is_new) found->second = find_route(edge);
   return found->second ? &*found->second : nullptr;

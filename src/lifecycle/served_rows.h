@@ -34,11 +34,7 @@ class ServedRows {
 
   // Returns null unless a view has exactly the rows that have passed this edge, and takes_rows_in_any_order() holds.
   const ServedRoute* route_of(const GroupEdge& edge) const;
-  // True if the receiver's state and results depend neither on the order of its appended rows nor on their times.
-  bool takes_rows_in_any_order(const GroupEdge& edge) const;
-  // True if the group is a `stats` or a DISTINCT on appended rows whose results a fill can pass to all its receivers.
-  bool can_compute_totals(uint32_t group) const;
-  bool has_all_rows_for_totals(uint32_t group) const;  // It is such a group, and each of its edges has a route.
+  bool has_all_rows_for_totals(uint32_t group) const;  // can_compute_totals() holds, and each of its edges has a route.
 
  private:
   struct Candidate {

@@ -46,8 +46,10 @@ StatusOr<JobPlan> plan_start(const JobSpec& job, const std::vector<ResolvedInput
         graph.tasks[id].unstored_sides = stored.graph.tasks[id].unstored_sides;
         graph.tasks[id].backfills = stored.graph.tasks[id].backfills;
         for (size_t out = 0; out < std::min(graph.tasks[id].outputs.size(), stored.graph.tasks[id].outputs.size());
-             ++out)
+             ++out) {
           graph.tasks[id].outputs[out].backfill = stored.graph.tasks[id].outputs[out].backfill;
+          graph.tasks[id].outputs[out].takes_any_order = stored.graph.tasks[id].outputs[out].takes_any_order;
+        }
         if (keeps_backlog(stored.graph.tasks[id])) add_backlog(TaskId(static_cast<uint32_t>(id)), &graph);
       }
     } else {

@@ -1,5 +1,6 @@
 #include "serve/database.h"
 
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -57,6 +58,14 @@ void Database::begin_statement(int64_t most_ns) {
   begun_ns_ = deps_.clock->now_ns();
   most_ns_ = most_ns;
   interrupts_ = deps_.interrupts();
+}
+
+Status Database::without_limit(const std::function<Status()>& work) {
+  const std::tuple before(begun_ns_, most_ns_, interrupts_);
+  begin_statement(kNever);
+  Status status = work();
+  std::tie(begun_ns_, most_ns_, interrupts_) = before;
+  return status;
 }
 
 Status Database::check_time() const {

@@ -49,6 +49,8 @@ class Database {
   // the client has cancelled the statement. Any thread may call it.
   void begin_statement(int64_t most_ns);
   Status check_time() const;
+  // Calls `work` without that limit, and as if the statement had not been cancelled so far.
+  Status without_limit(const std::function<Status()>& work);
   // Starts that time, and calls `work`. The gateway kills this process if that does not return soon after it should.
   template <class Work>
   auto compute(int64_t most_ns, const Work& work) {

@@ -5,15 +5,16 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "api/json.h"
 #include "api/status_file.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "base/pending_name.h"
 #include "io/real/real.h"
 #include "pgwire/replies.h"
 #include "sql/compile.h"
@@ -21,12 +22,13 @@
 namespace rs::serve {
 template <class Fields>
 void fields_of(ScriptChange& change, Fields& f) {
-  f(change.id, change.statements, change.only_plans, change.is_cancelled);
+  f(change.id, change.statements, change.only_plans, change.is_cancelled, change.counts_rows);
 }
 
 namespace {
 
 constexpr const char *kRequestSuffix = ".change", *kAnswerSuffix = ".answer", *kLockSuffix = ".lock";
+constexpr const char* kPendingLockSuffix = ".pending";  // Its holder owns the pending views.
 constexpr size_t kMostChangeFileBytes = 16u << 20;
 constexpr int64_t kChangePollNs = 5 * kMillisecond, kVerdictPatienceNs = 10 * kSecond;
 
@@ -47,13 +49,21 @@ StatusOr<UpdateReport> report_in(const Json& answer) {
     return make_error(row != nullptr ? row->id : ErrorId::kUpdateRefused, text_of_member(error, "message"), details);
   }
   return UpdateReport{answer.value("changes", std::vector<std::string>()),
-                      answer.value("warnings", std::vector<std::string>()), answer.value("changes_views", false),
-                      answer.value("reads_history", false), answer.value("notices", std::vector<std::string>())};
+                      answer.value("warnings", std::vector<std::string>()),
+                      answer.value("changes_views", false),
+                      answer.value("reads_history", false),
+                      answer.value("notices", std::vector<std::string>()),
+                      answer.value("backfilled_views", std::vector<std::string>())};
 }
 
 Status may_have_been_made() {
   return pgwire::sql_error(ErrorId::kQueryLimit, "57014",
                            "the statement has been interrupted, but its change may have been made");
+}
+
+Status lost_answer() {
+  return make_error(ErrorId::kUpdateRefused, "the update has ended without an answer",
+                    {{"next", "see with rainstorm jobs whether it has taken effect"}});
 }
 
 // Only `run` knows whether a cancellation has come in time, so its answer is awaited in that case too. A request that
@@ -103,8 +113,7 @@ StatusOr<Json> run_update(const Database& database, const std::vector<std::strin
       child->exit().code == 0 && !output.empty() ? output : child->stderr_tail(), '\n', absl::SkipEmpty());
   Json answer = Json::parse(lines.empty() ? "" : lines.back(), nullptr, false);
   if (answer.is_object()) return answer;
-  return make_error(ErrorId::kUpdateRefused, "the update has ended without an answer",
-                    {{"next", "see with rainstorm jobs whether it has taken effect"}});
+  return lost_answer();
 }
 
 StatusOr<UpdateReport> ask_cluster(const Database& database, const ScriptChange& change) {
@@ -118,14 +127,33 @@ StatusOr<UpdateReport> ask_cluster(const Database& database, const ScriptChange&
   return may_have_been_made();
 }
 
-StatusOr<std::unique_ptr<io::File>> wait_for_turn(const Database& database) {
+using Lock = std::unique_ptr<io::File>;
+
+// Unless it `waits`, it returns null if another connection holds the lock.
+StatusOr<Lock> take_lock(const Database& database, const char* suffix, bool waits) {
   const DatabaseDeps& deps = database.deps();
-  RS_ASSIGN_OR_RETURN(lock, deps.directory->open(deps.views + kLockSuffix, io::OpenMode::kCreate));
+  RS_ASSIGN_OR_RETURN(lock, deps.directory->open(deps.views + suffix, io::OpenMode::kCreate));
   for (;; io::nap_ns(kChangePollNs)) {
     RS_ASSIGN_OR_RETURN(holder, lock->lock(""));
     if (holder == 0) return std::move(lock);
+    if (!waits) return nullptr;
     RS_RETURN_IF_ERROR(database.check_time());
   }
+}
+
+// The catalog of the connection is then the present one.
+StatusOr<Lock> wait_for_turn(Database* database) {
+  RS_ASSIGN_OR_RETURN(turn, take_lock(*database, kLockSuffix, true));
+  RS_RETURN_IF_ERROR(database->refresh());
+  return std::move(turn);
+}
+
+std::string quoted_view(const std::string& name) { return "\"" + absl::StrReplaceAll(name, {{"\"", "\"\""}}) + "\""; }
+bool is_interrupted(const Status& status) { return error_id(status) == ErrorId::kQueryLimit; }
+
+Status failed_on_row(const std::string& message) {
+  return make_error(ErrorId::kViewError, message,
+                    {{"next", "write a query that accepts that row, as try_cast and nullif(divisor, 0) do"}});
 }
 
 Status wait_for_catalog(Database* database, uint64_t former) {
@@ -150,14 +178,39 @@ StatusOr<UpdateReport> ask_job(const Database& database, const ScriptChange& cha
   return database.deps().update_command.empty() ? ask_run(database, change) : ask_cluster(database, change);
 }
 
+constexpr char kDropPending[] = "ROLLBACK PREPARED";
+bool has_pending_views(const Catalog& catalog) {
+  return std::ranges::any_of(catalog.views, is_pending_name, &views::Definition::name);
+}
+
+// Takes back a part of a statement that has failed or been cancelled, so it has no limit of time.
+// REQUIRES: this connection does not have the turn.
+Status undo(Database* database, const std::string& statements) {
+  return database->without_limit([&]() -> Status {
+    const StatusOr<Lock> turn = wait_for_turn(database);
+    RS_RETURN_IF_ERROR(turn.status());
+    RS_ASSIGN_OR_RETURN(report, ask_job(*database, {.statements = statements}));
+    // Pending views may be dropped before any reader has seen them, and the catalog then stays the same.
+    if (!report.changes_views || (statements == kDropPending && !has_pending_views(database->catalog()))) return Ok();
+    return wait_for_catalog(database, database->catalog().version_of_views);
+  });
+}
+
 // The views that a change has created or rebuilt. Those that read an input are filled after it has taken effect.
 class NewViews {
  public:
   NewViews(Database* database, UpdateReport* report) : database_(*database), report_(*report) {}
 
+  // Like await(), but it takes nothing back.
+  Status await_pending(Lock turn) {
+    RS_RETURN_IF_ERROR(find());
+    turn.reset();
+    return await_fill();
+  }
+
   // The catalog of the connection must be the one from before the change. Other connections may make changes, and so
   // drop these views, as soon as the new catalog is known.
-  Status await(std::unique_ptr<io::File> turn, bool has_other_statements) {
+  Status await(Lock turn, bool has_other_statements) {
     Status waited = wait_for_catalog(&database_, database_.catalog().version_of_views);
     if (is_interrupted(waited) && report_.reads_history) database_.begin_statement(kCatalogPatienceNs);
     if (const Status found = find(); !found.ok()) return is_interrupted(found) ? still_filling() : found;
@@ -175,10 +228,8 @@ class NewViews {
       return pgwire::sql_error(
           ErrorId::kQueryLimit, "57014",
           absl::StrCat("the statement has been interrupted, and its views were not created", rest));
-    return make_error(ErrorId::kViewError,
-                      absl::StrCat("the view ", failed->name,
-                                   is_dropped ? " was not created: " : " has no result: ", failed->error, rest),
-                      {{"next", "write a query that accepts that row, as try_cast and nullif(divisor, 0) do"}});
+    return failed_on_row(absl::StrCat("the view ", failed->name,
+                                      is_dropped ? " was not created: " : " has no result: ", failed->error, rest));
   }
 
  private:
@@ -190,7 +241,6 @@ class NewViews {
     std::string error = {};
   };
 
-  static bool is_interrupted(const Status& status) { return error_id(status) == ErrorId::kQueryLimit; }
   static Status still_filling() {
     return pgwire::sql_error(ErrorId::kQueryLimit, "57014",
                              "the change has been made, but its views are still being filled");
@@ -249,19 +299,11 @@ class NewViews {
 
   // CASCADE takes the plain views of the same change along. It could also take a view that the change has replaced.
   Status drop_created() {
-    const char* const ending = std::ranges::all_of(views_, &View::is_created) ? "\" CASCADE;\n" : "\";\n";
+    const char* const ending = std::ranges::all_of(views_, &View::is_created) ? " CASCADE;\n" : ";\n";
     std::string drops;
     for (const View& view : views_)
-      if (view.is_created)
-        drops.insert(0,
-                     "DROP MATERIALIZED VIEW IF EXISTS \"" + absl::StrReplaceAll(view.name, {{"\"", "\"\""}}) + ending);
-    if (drops.empty()) return still_filling();
-    database_.begin_statement(kNever);
-    const StatusOr<std::unique_ptr<io::File>> turn = wait_for_turn(database_);
-    RS_RETURN_IF_ERROR(turn.status());
-    RS_RETURN_IF_ERROR(database_.refresh());
-    RS_ASSIGN_OR_RETURN(report, ask_job(database_, {.statements = drops}));
-    return report.changes_views ? wait_for_catalog(&database_, database_.catalog().version_of_views) : Ok();
+      if (view.is_created) drops.insert(0, "DROP MATERIALIZED VIEW IF EXISTS " + quoted_view(view.name) + ending);
+    return drops.empty() ? still_filling() : undo(&database_, drops);
   }
 
   Database& database_;
@@ -275,6 +317,140 @@ bool has_several_statements(std::string_view text) {
   };
   return std::ranges::count_if(sql::split_statements(text), has_words) > 1;
 }
+
+// The statements of one transaction.
+class Change {
+ public:
+  Change(Database* database, const std::string& statements)
+      : database_(*database), statements_(statements), is_several_(has_several_statements(statements)) {}
+
+  StatusOr<UpdateReport> make() {
+    RS_RETURN_IF_ERROR(drop_abandoned_views());
+    RS_RETURN_IF_ERROR(plan());
+    if (needs_pending_views()) {
+      turn_.reset();
+      const StatusOr<Lock> owner = take_lock(database_, kPendingLockSuffix, true);
+      RS_RETURN_IF_ERROR(owner.status());
+      RS_RETURN_IF_ERROR(database_.refresh());
+      if (has_pending_views(database_.catalog())) RS_RETURN_IF_ERROR(undo(&database_, kDropPending));
+      RS_RETURN_IF_ERROR(plan());
+      const StatusOr<bool> is_made = needs_pending_views() ? make_through_pending_views() : false;
+      if (is_made.value_or(false)) return plan_;
+      turn_.reset();
+      const Status undone = has_prepared_ ? undo(&database_, kDropPending) : Ok();
+      if (is_interrupted(is_made.status()) && !may_have_committed_)
+        return pgwire::sql_error(ErrorId::kQueryLimit, "57014",
+                                 "the statement has been interrupted, and has changed nothing");
+      RS_RETURN_IF_ERROR(is_made.status());
+      RS_RETURN_IF_ERROR(undone);
+      RS_RETURN_IF_ERROR(take_turn());
+    }
+    return make_directly(statements_);
+  }
+
+ private:
+  Status take_turn() {
+    RS_ASSIGN_OR_RETURN(turn, wait_for_turn(&database_));
+    turn_ = std::move(turn);
+    return database_.check_time();
+  }
+
+  // They remain if their connection or the job has been killed.
+  Status drop_abandoned_views() {
+    RS_RETURN_IF_ERROR(database_.refresh());
+    if (!has_pending_views(database_.catalog())) return Ok();
+    RS_ASSIGN_OR_RETURN(owner, take_lock(database_, kPendingLockSuffix, false));
+    return owner != nullptr ? undo(&database_, kDropPending) : Ok();
+  }
+
+  // Under `run`, one statement that replaces nothing needs no plan beforehand.
+  Status plan() {
+    RS_RETURN_IF_ERROR(take_turn());
+    if (database_.deps().update_command.empty() && !is_several_ && !has_word("replace")) return Ok();
+    RS_ASSIGN_OR_RETURN(report, ask_job(database_, {.statements = statements_, .only_plans = true}));
+    plan_ = std::move(report);
+    return Ok();
+  }
+
+  bool has_word(const char* word) const { return absl::AsciiStrToLower(statements_).contains(word); }
+  std::optional<size_t> place_of(const std::string& name) const {
+    const std::vector<views::Definition>& views = database_.catalog().views;
+    const auto found = std::ranges::find(views, name, &views::Definition::name);
+    return found != views.end() ? std::optional<size_t>(found - views.begin()) : std::nullopt;
+  }
+
+  // One statement that only creates a view is taken back by dropping that.
+  bool needs_pending_views() const {
+    const auto exists = [this](const std::string& name) { return place_of(name).has_value(); };
+    return !plan_.backfilled_views.empty() && (is_several_ || std::ranges::any_of(plan_.backfilled_views, exists));
+  }
+
+  // Returns false if the job refuses that way, which it does if a copy cannot have the history of its original.
+  StatusOr<bool> make_through_pending_views() {
+    const auto quote = [](std::string* out, const std::string& name) { out->append(quoted_view(name)); };
+    StatusOr<UpdateReport> prepared = ask_job(
+        database_,
+        {.statements = "PREPARE VIEWS " + absl::StrJoin(plan_.backfilled_views, ", ", quote) + ";\n" + statements_});
+    has_prepared_ = prepared.ok() || is_interrupted(prepared.status()) || prepared.status() == lost_answer();
+    if (!prepared.ok()) return is_refusal(prepared.status()) ? StatusOr<bool>(false) : prepared.status();
+    if (!prepared->changes_views) return false;
+    RS_RETURN_IF_ERROR(NewViews(&database_, &*prepared).await_pending(std::move(turn_)));
+    RS_RETURN_IF_ERROR(take_turn());
+    RS_ASSIGN_OR_RETURN(are_healthy, check_pending_views());
+    if (!are_healthy) return false;
+    const StatusOr<UpdateReport> committed = make_directly("COMMIT PREPARED;\n" + statements_);
+    may_have_committed_ = has_taken_effect_ || committed.status() == may_have_been_made();
+    if (!committed.ok()) return is_refusal(committed.status()) ? StatusOr<bool>(false) : committed.status();
+    return true;
+  }
+
+  static bool is_refusal(const Status& status) {
+    return (error_id(status) == ErrorId::kUpdateRefused && status != lost_answer()) ||
+           error_id(status) == ErrorId::kQuery;
+  }
+
+  // Returns false if a copy lacks its source, or another statement has changed it meanwhile. A view that has failed
+  // before must not block the replacement of another one that it reads.
+  StatusOr<bool> check_pending_views() {
+    RS_ASSIGN_OR_RETURN(snapshot, database_.snapshot());
+    const views::Header& header = snapshot->header();
+    if (header.catalog != database_.catalog().version_of_views) return false;
+    bool are_healthy = true;
+    for (const std::string& name : plan_.backfilled_views) {
+      const std::optional<size_t> old = place_of(name), pending = place_of(pending_name(absl::AsciiStrToLower(name)));
+      const std::string error = pending ? header.errors.at(*pending) : "";
+      are_healthy &= pending && header.has_filled(*pending) && error.empty();
+      if (!error.empty() && (!old || header.errors.at(*old).empty() || plan_.backfilled_views.size() == 1))
+        return failed_on_row(
+            absl::StrCat("the view ", name, old ? " was not replaced: " : " was not created: ", error));
+    }
+    return are_healthy;
+  }
+
+  StatusOr<UpdateReport> make_directly(const std::string& statements) {
+    StatusOr<UpdateReport> report = ask_job(database_, {.statements = statements});
+    // On a cluster, the command that waits for a backfill has been interrupted.
+    if (report.status() == may_have_been_made() && plan_.reads_history && !has_prepared_ && has_other_catalog())
+      report = plan_;
+    RS_RETURN_IF_ERROR(report.status());
+    has_taken_effect_ = true;
+    if (report->changes_views) RS_RETURN_IF_ERROR(NewViews(&database_, &*report).await(std::move(turn_), is_several_));
+    if (!report->changes_views && (has_word("create") || has_word("rename"))) wait_for_other_script(&database_);
+    return report;
+  }
+
+  bool has_other_catalog() {
+    const StatusOr<std::shared_ptr<views::Snapshot>> snapshot = database_.snapshot();
+    return snapshot.ok() && (*snapshot)->header().catalog != database_.catalog().version_of_views;
+  }
+
+  Database& database_;
+  const std::string& statements_;
+  const bool is_several_;
+  Lock turn_;
+  UpdateReport plan_;  // Of the statements as they are. It is empty if none was needed.
+  bool has_prepared_ = false, has_taken_effect_ = false, may_have_committed_ = false;
+};
 }  // namespace
 
 StatusOr<UpdateReport> change_script(Database* database, const std::string& statements, bool only_plans) {
@@ -283,16 +459,10 @@ StatusOr<UpdateReport> change_script(Database* database, const std::string& stat
                       {{"next", database->deps().update_command.empty()
                                     ? "use the password in the URL that --listen prints"
                                     : "use a token that was created without --read-only and --views"}});
-  RS_ASSIGN_OR_RETURN(turn, wait_for_turn(*database));
-  RS_RETURN_IF_ERROR(database->refresh());
-  RS_ASSIGN_OR_RETURN(report, ask_job(*database, {.statements = statements, .only_plans = only_plans}));
-  if (report.changes_views && !only_plans)
-    RS_RETURN_IF_ERROR(NewViews(database, &report).await(std::move(turn), has_several_statements(statements)));
-  const std::string words = absl::AsciiStrToLower(statements);
-  if (!report.changes_views && !only_plans &&
-      (absl::StrContains(words, "create") || absl::StrContains(words, "rename")))
-    wait_for_other_script(database);
-  return std::move(report);
+  if (!only_plans) return Change(database, statements).make();
+  const StatusOr<Lock> turn = wait_for_turn(database);
+  RS_RETURN_IF_ERROR(turn.status());
+  return ask_job(*database, {.statements = statements, .only_plans = true, .counts_rows = true});
 }
 
 std::optional<ScriptChange> requested_change(const std::string& views, io::Directory* directory) {
@@ -309,7 +479,8 @@ void answer_change(const std::string& views, uint64_t id, const StatusOr<UpdateR
                    {"warnings", outcome->warnings},
                    {"changes_views", outcome->changes_views},
                    {"reads_history", outcome->reads_history},
-                   {"notices", outcome->notices}});
+                   {"notices", outcome->notices},
+                   {"backfilled_views", outcome->backfilled_views}});
   } else {
     const ErrorReport report = report_of(outcome.status());
     Json& error = answer["error"] = {{"code", "RS" + std::to_string(report.row->number)}, {"message", report.message}};

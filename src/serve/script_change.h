@@ -19,6 +19,7 @@ struct ScriptChange {
   std::string statements = {};
   bool only_plans = false;
   bool is_cancelled = false;  // The client has cancelled the statement, and waits to hear whether that was in time.
+  bool counts_rows = false;   // A plan says how many kept rows it would read, which takes as long as a recovery.
 };
 
 // Returns when queries see the change. One connection at a time makes changes. Errors: those of an update,

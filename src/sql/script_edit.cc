@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <optional>
 #include <ranges>
 #include <set>
@@ -12,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/error.h"
+#include "base/pending_name.h"
 #include "plan/query.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/lexer.h"
@@ -146,15 +148,85 @@ class StatementWords {
   std::vector<rows::Lexeme> words_;
 };
 
+// Calls `visit` for each word of a statement that is the name of a called function or macro.
+template <class Visit>
+void for_each_call(const std::string& text, const Visit& visit) {
+  for (rows::Lexeme last, word;; last = word) {
+    word = rows::next_lexeme(text, last.end, rows::Dialect::kSql);
+    if (word.kind == rows::Lexeme::Kind::kEnd) return;
+    if (word.keyword == "(" && last.path.size() == 1) visit(absl::AsciiStrToLower(last.path[0].name), last);
+  }
+}
+
+// The definitions of `after` that the views need, and that are new, differ from those of `before`, or use such a one.
+ScriptItems changed_definitions(const ScriptItems& before, const ScriptItems& after, std::set<std::string> views) {
+  ScriptItems changed;
+  const auto uses = [](const ScriptItem& user, const ScriptItem& used) {
+    bool calls = false;
+    if (used.kind == StatementKind::kMacro)
+      for_each_call(user.text, [&](const std::string& name, const rows::Lexeme&) { calls |= name == used.name; });
+    return calls || (used.is_relation() && user.uses.contains(used.name));
+  };
+  for (const ScriptItem& item : after) {
+    const auto is_same = [&item](const ScriptItem& old) {
+      return old.text == item.text && old.settings == item.settings;
+    };
+    if ((item.is_relation() || item.kind == StatementKind::kMacro) &&
+        (std::ranges::none_of(before, is_same) || std::ranges::any_of(changed, std::bind_front(uses, std::cref(item)))))
+      changed.push_back(item);
+  }
+  ScriptItems needed;
+  for (const ScriptItem& item : changed | std::views::reverse)
+    if ((item.is_relation() && views.contains(item.name)) ||
+        std::ranges::any_of(needed, [&](const ScriptItem& user) { return uses(user, item); }))
+      needed.insert(needed.begin(), item);
+  return needed;
+}
+
+// Returns copies of those definitions under pending names. Only the copies of `views` are materialized.
+StatusOr<ScriptItems> pending_copies(const ScriptItems& before, const ScriptItems& after,
+                                     const std::set<std::string>& views) {
+  const ScriptItems needed = changed_definitions(before, after, views);
+  std::set<std::string> macros, materialized;
+  std::string script = text_of(needed);
+  for (const ScriptItem& item : needed) {
+    if (item.kind == StatementKind::kMacro) macros.insert(item.name);
+    if (item.is_relation() && views.contains(item.name)) materialized.insert(pending_name(item.name));
+    if (!item.is_relation()) continue;
+    RS_ASSIGN_OR_RETURN(renamed, with_new_name(script, {.relation = item.name, .new_name = pending_name(item.name)}));
+    script = std::move(renamed);
+  }
+  std::string text;
+  size_t copied = 0;
+  for_each_call(script, [&](const std::string& name, const rows::Lexeme& word) {
+    if (!macros.contains(name)) return;
+    absl::StrAppend(&text, script.substr(copied, word.begin - copied), pending_name(name));
+    copied = word.end;
+  });
+  RS_ASSIGN_OR_RETURN(copies, items_of(text + script.substr(copied)));
+  std::erase_if(copies, [](const ScriptItem& item) { return item.kind == StatementKind::kSet; });
+  for (ScriptItem& item : copies) {
+    if (!item.is_materialized || materialized.contains(item.name)) continue;
+    StatementWords words(item.text);
+    words.take(1, {"materialized"}) || words.take(3, {"materialized"});
+    item.text = words.text();
+  }
+  if (materialized.size() == views.size()) return std::move(copies);
+  return make_error(ErrorId::kUpdateRefused, "a view that reads a history has no changed definition");
+}
+
 class ScriptEditor {
  public:
-  explicit ScriptEditor(ScriptItems items) : items_(std::move(items)) {}
+  explicit ScriptEditor(ScriptItems items) : before_(items), items_(std::move(items)) {}
 
   Status apply(std::string_view statement) {
     StatementWords words(statement);
     accepts_loss_ |= words.size() > 2 && words.take_last({"accept", "loss"});
     if (words.size() == 0) return Ok();
     if (words.size() > 3) RS_RETURN_IF_ERROR(take_history(&words));
+    if (words.take(0, {"prepare", "views"})) return prepare(&words);
+    if (words.take(0, {"commit", "prepared"})) return drop_pending(true);
+    if (words.take(0, {"rollback", "prepared"})) return drop_pending(false);
     if (words.take(0, {"drop"})) return drop(&words);
     if (words.take(0, {"alter"})) return alter(&words);
     if (words.front().keyword == "create") return create(&words);
@@ -169,9 +241,44 @@ class ScriptEditor {
                       {{"next", "for other changes, update the job with the whole script"}});
   }
 
-  EditedScript result() const { return {text_of(items_), history_, accepts_loss_, former_names_}; }
+  // A pending copy has read the history already, and must not cause a replay.
+  StatusOr<EditedScript> result() const {
+    const History history = history_ == History::kReplay ? History::kAsk : history_;
+    if (prepared_.empty())
+      return committed_.empty() ? EditedScript{text_of(items_), history_, accepts_loss_, former_names_}
+                                : EditedScript{text_of(items_), history, accepts_loss_, committed_names()};
+    if (!former_names_.empty()) return make_error(ErrorId::kUpdateRefused, "a renaming cannot be prepared");
+    RS_ASSIGN_OR_RETURN(items, pending_copies(before_, items_, prepared_));
+    items.insert_range(items.begin(), before_);
+    return EditedScript{text_of(items), history};
+  }
 
  private:
+  Status prepare(StatementWords* words) {
+    do prepared_.insert(words->take_name());
+    while (words->take(0, {","}));
+    return Ok();
+  }
+
+  Status drop_pending(bool commits) {
+    std::erase_if(items_,
+                  [](const auto& item) { return item.kind == StatementKind::kMacro && is_pending_name(item.name); });
+    std::set<std::string> names;
+    for (const ScriptItem& item : items_)
+      if (item.is_relation() && is_pending_name(item.name)) names.insert(item.name);
+    for (const ScriptItem& item : take_with_dependents(names))
+      if (commits && item.is_materialized) committed_.insert(item.name);
+    return Ok();
+  }
+
+  FormerNames committed_names() const {
+    FormerNames names;
+    for (const ScriptItem& item : items_)
+      if (item.is_materialized && committed_.contains(pending_name(item.name)))
+        names[item.name] = pending_name(item.name);
+    return names;
+  }
+
   Status take_history(StatementWords* words) {
     const History asked = words->take_last({"with", "no", "data"}) ? History::kFromNow
                           : words->take_last({"with", "data"})     ? History::kReplay
@@ -340,7 +447,10 @@ class ScriptEditor {
     return Ok();
   }
 
+  const ScriptItems before_;
   ScriptItems items_;
+  std::set<std::string> prepared_;          // The views that only get pending copies.
+  std::set<std::string> committed_;         // The pending views whose rows pass to those of the script.
   KeptValues settings_ = default_values();  // Of the new statements.
   History history_ = History::kAsk;
   bool accepts_loss_ = false;

@@ -19,7 +19,11 @@ struct EditedScript {
 
 // The other statements keep their text, their dialect and their time to live. A new one has none but its own,
 // and the dialect that an earlier one of `statements` has set.
-// Errors: kQuery, kNoView, kUpdateRefused.
+//
+// Three more statements can come first (docs/internals/design/updates.md#pending-views). After `PREPARE VIEWS a, b`,
+// the others only add pending copies of what they would make of those views. After `COMMIT PREPARED`, the same
+// statements take effect, and get the rows of those copies. `ROLLBACK PREPARED` drops the copies. Errors: kQuery,
+// kNoView, kUpdateRefused.
 StatusOr<EditedScript> edit_script(std::string_view script, std::string_view statements);
 
 // The parts of a script that a catalog shows, and those that its queries depend on. They are empty if it is malformed.

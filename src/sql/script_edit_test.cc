@@ -82,12 +82,29 @@ TEST(ScriptEdit, ANewTableOrMacroHasTheDialectOfItsEdit) {
   EXPECT_EQ(edited("SET state_ttl = '1 day'"), "refused");
 }
 
+TEST(ScriptEdit, APreparedChangeOnlyAddsCopiesOfWhatItsViewsNeed) {
+  const std::string script =
+      "CREATE TABLE t FROM 'a.csv';\nCREATE MACRO m(x) AS x;\nCREATE MATERIALIZED VIEW v AS SELECT m(a) FROM t;\n"
+      "CREATE MATERIALIZED VIEW w AS FROM v;\nCREATE MATERIALIZED VIEW other AS FROM v;\n";
+  const std::string change = "CREATE OR REPLACE MACRO m(x) AS -x WITH DATA";
+  const std::string prepared = edit_script(script, "PREPARE VIEWS w; " + change)->text;
+  EXPECT_EQ(prepared, script +
+                          "CREATE OR REPLACE MACRO m__rainstorm_pending(x) AS -x;\n"
+                          "CREATE  VIEW \"v__rainstorm_pending\" AS SELECT m__rainstorm_pending(a) FROM t;\n"
+                          "CREATE MATERIALIZED VIEW \"w__rainstorm_pending\" AS FROM \"v__rainstorm_pending\" AS v;\n");
+  EXPECT_EQ(edit_script(prepared, "ROLLBACK PREPARED")->text, script);
+  const StatusOr<EditedScript> committed = edit_script(prepared, "COMMIT PREPARED; " + change);
+  EXPECT_EQ(committed->text, edit_script(script, change)->text);
+  EXPECT_EQ(committed->former_names, FormerNames({{"w", "w__rainstorm_pending"}}));
+}
+
 TEST(ScriptEdit, RandomWordsAreRefusedOrGiveAScriptThatParses) {
   const std::vector<std::string> beginnings = {"DROP VIEW ",
                                                "DROP ",
                                                "CREATE ",
                                                "CREATE OR REPLACE VIEW v AS FROM t ",
                                                "CREATE INDEX ON v (a) ",
+                                               "PREPARE VIEWS v; CREATE OR REPLACE VIEW v AS FROM t ",
                                                "ALTER VIEW v RENAME ",
                                                "ALTER VIEW v RENAME TO ",
                                                "ALTER VIEW w RENAME a TO "};

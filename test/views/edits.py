@@ -48,5 +48,6 @@ def cancel(login: Login, statement: str, delay_s: float) -> tuple[bool | None, s
     # The job takes one request at a time, so it has dealt with the statement when it has answered this one.
     change(login, "EXPLAIN " + view("unused", "SELECT 1 AS one"))
     has_effect = "the change has been made" in answer
-    check(has_effect or "was cancelled" in answer or "its views were not created" in answer, f"{statement}: {answer}")
+    denials = ("was cancelled", "its views were not created", "has changed nothing")
+    check(has_effect or any(words in answer for words in denials), f"{statement}: {answer}")
     return has_effect, answer

@@ -97,7 +97,7 @@ class ServedRun {
     next_ = std::move(next);
     new_notes_ = next_.job.notes;
     std::erase_if(new_notes_, [this](const std::string& note) { return std::ranges::count(run_.job.notes, note) > 0; });
-    RS_ASSIGN_OR_RETURN(update, change.only_plans ? describe_update(next_, true) : begin_update(next_));
+    RS_ASSIGN_OR_RETURN(update, change.only_plans ? describe_update(next_, change.counts_rows) : begin_update(next_));
     return with_new_notes(std::move(update));
   }
 

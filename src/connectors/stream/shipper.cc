@@ -102,6 +102,8 @@ class ShipperSource final : public Source {
   Status verify(std::span<const Split> splits) override { return logs_->verify(splits); }
   uint64_t partition_of(const Split& split) override { return logs_->partition_of(split); }
   const std::string& name(uint32_t file) override { return logs_->name(file); }
+  const std::string& name_of(const Split& split) override { return logs_->name_of(split); }
+  uint32_t backfill_of(const Split& split) override { return logs_->backfill_of(split); }
   std::string place(const Split& split, const Fault& fault) override { return logs_->place(split, fault); }
 
  private:

@@ -173,13 +173,14 @@ class SplitReading {
   virtual std::string_view partition_name(const Split& split) { return name(split.file); }  // As in PartitionInfo.
 
   virtual const std::string& name(uint32_t file) = 0;  // Of a partition, for messages.
+  // The same. It differs from name() only during a backfill, whose files have numbers of their own.
+  virtual const std::string& name_of(const Split& split) { return name(split.file); }
   virtual std::string place(const Split& split, const Fault& fault);
   // True if byte offsets mean nothing to users, so that place() also names the lines in a quarantine. It is then called
   // during read(), and must leave the lines of that call intact.
   virtual bool names_lines(const Split&) { return false; }
-  virtual uint32_t backfill_of(const Split&) {
-    return 0;
-  }  // Unless it is zero, only the outputs with this one get the lines.
+  // Unless it is zero, only the outputs with this backfill get the lines.
+  virtual uint32_t backfill_of(const Split&) { return 0; }
 };
 
 struct SourceTraits {

@@ -54,45 +54,50 @@ SourcePipeline::Path::Path(const Graph& graph, const TaskSpec& task, size_t inpu
 SourcePipeline::SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSink* sink)
     : graph_(graph), task_(task), sink_(sink), sink_rejects_rows_(std::ranges::any_of(graph.tasks, rejects_rows)) {
   RS_CHECK(task.joined_chains.size() == graph.joined.size(), "a source has a chain for each input");
-  inputs_.resize(graph.inputs());
-  for (size_t input = 0; input < graph.inputs(); ++input) make_input(input, 0);
+  inputs_.resize(2 * graph.inputs());
+  for (size_t input = 0; input < graph.inputs(); ++input) make_input(input, 0, &inputs_[input]);
+  own_ = inputs_.data();
 }
 
-void SourcePipeline::make_input(size_t input, uint32_t backfill) {
-  Input& own = inputs_.at(input);
-  own.path.reset();
-  own.tracer.reset();  // They refer to the task.
-  own = {.backfill = backfill};
+void SourcePipeline::make_input(size_t input, uint32_t backfill, Input* own) {
+  own->path.reset();
+  own->tracer.reset();  // They refer to the task.
+  *own = {.backfill = backfill};
   if (backfill != 0 && !broken(Variant::kBackfillFeedsAll))
-    own.task = std::make_unique<const TaskSpec>(task_of_backfill(task_, input, backfill));
-  own.path = make_path(input, sink_);
+    own->task = std::make_unique<const TaskSpec>(task_of_backfill(task_, input, backfill));
+  own->path = make_path(*own, input, sink_);
 }
 
-void SourcePipeline::use_backfill(size_t input, uint32_t backfill) {
-  if (inputs_.at(input).backfill == backfill) return;
-  RS_CHECK(inputs_[input].splits == 0, "an epoch has either the history of an input or its live rows");
-  make_input(input, backfill);
+void SourcePipeline::reset(size_t input) {
+  make_input(input, 0, &inputs_.at(input));
+  if (Input& history = inputs_.at(graph_.inputs() + input); history.path) make_input(input, history.backfill, &history);
 }
 
 // True if a line of a backfill fails in a fork that has already seen it, on behalf of another output.
 bool SourcePipeline::has_refused_before(uint32_t fork) const {
-  const uint32_t backfill = inputs_[input_].backfill;
+  const uint32_t backfill = own_->backfill;
   return backfill != 0 && std::ranges::any_of(task_.outputs, [&](const OutputSpec& output) {
            return !output.refused && output.input == input_ && output.backfill != backfill &&
                   passes_fork(task_, output, fork);
          });
 }
 
-std::unique_ptr<SourcePipeline::Path> SourcePipeline::make_path(size_t input, ChunkSink* sink) {
-  auto path = std::make_unique<Path>(graph_, inputs_[input].task ? *inputs_[input].task : task_, input, sink);
+std::unique_ptr<SourcePipeline::Path> SourcePipeline::make_path(const Input& own, size_t input, ChunkSink* sink) {
+  auto path = std::make_unique<Path>(graph_, own.task ? *own.task : task_, input, sink);
   path->router.set_refuse(std::bind_front(&SourcePipeline::refuse, this));
   path->router.set_failed(std::bind_front(&SourcePipeline::keep_failed_line, this));
   return path;
 }
 
-void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view name, size_t input, SetClocks clocks) {
-  RS_CHECK(input < inputs_.size(), "a split belongs to an input of the job");
+void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view name, size_t input, SetClocks clocks,
+                           uint32_t backfill) {
+  RS_CHECK(input < graph_.inputs(), "a split belongs to an input of the job");
   input_ = input;
+  own_ = &inputs_[backfill == 0 ? input : graph_.inputs() + input];
+  if (own_->backfill != backfill) {
+    RS_CHECK(own_->splits == 0, "a backfill begins when the splits of the previous one are acknowledged");
+    make_input(input, backfill, own_);
+  }
   fault_.reset();
   name_ = name;
   place_of_ = nullptr;
@@ -102,8 +107,8 @@ void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view name, si
 }
 
 Chain* SourcePipeline::chain(size_t number) {
-  if (number < inputs_.size()) return &inputs_[number].path->chain;
-  for (const Input& input : inputs_)
+  if (number < graph_.inputs()) return &inputs_[number].path->chain;
+  for (const Input& input : std::span(inputs_).first(graph_.inputs()))
     if (Chain* const chain = input.path->router.fork_chain(number)) return chain;
   return nullptr;
 }
@@ -111,27 +116,27 @@ Chain* SourcePipeline::chain(size_t number) {
 void SourcePipeline::end_split() {
   router().set_clocks({});
   router().flush_lines();
-  if (++inputs_[input_].splits % graph_.policy.combine_splits == 0 || !router().combines() || carries_partitions())
+  if (++own_->splits % graph_.policy.combine_splits == 0 || !router().combines() || carries_partitions())
     router().flush_combined();
 }
 
 void SourcePipeline::end_epoch() {
   for (Input& input : inputs_) {
-    input.path->router.flush_combined();
+    if (input.path) input.path->router.flush_combined();
     input.splits = 0;
   }
 }
 
 void SourcePipeline::discard() {
   for (Input& input : inputs_) {
-    input.path->router.discard();
+    if (input.path) input.path->router.discard();
     input.splits = 0;
   }
 }
 
 uint64_t SourcePipeline::held_bytes() const {
   uint64_t bytes = 0;
-  for (const Input& input : inputs_) bytes += input.path->router.held_bytes();
+  for (const Input& input : inputs_) bytes += input.path ? input.path->router.held_bytes() : 0;
   return bytes;
 }
 
@@ -148,7 +153,7 @@ uint64_t SourcePipeline::preamble_bytes(uint32_t file, uint64_t offset, std::str
 Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view text, const TypedRows* typed) {
   RS_CHECK(!fault_, "the line that ended the job was the last one");
   RS_CHECK(!text.empty() && text.back() == '\n', "a block is whole lines");
-  if (inputs_.size() > 1) file = file_in_input(file);
+  if (graph_.inputs() > 1) file = file_in_input(file);
   const uint64_t skipped = preamble_bytes(file, offset, text);
   if (skipped >= text.size()) return Ok();
   const bool starts_file = offset == 0;
@@ -179,7 +184,7 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   batch.starts_file = starts_file;
   std::vector<std::optional<PartitionClock>> clocks;
   for (const PartitionClock* clock : router().clocks()) clocks.push_back(clock ? std::optional(*clock) : std::nullopt);
-  status = inputs_[input_].path->chain.process(batch);
+  status = own_->path->chain.process(batch);
   const bool of_many = error_id(status) == ErrorId::kNumberOverflow;  // lines, of earlier blocks too
   if (refused_changed_ || (!status.ok() && !fault_ && !of_many)) status = trace(batch, status, std::move(clocks));
   return typed != nullptr && fault_ ? with_tuple(status, typed->json(*fault_ - offset)) : status;
@@ -198,8 +203,8 @@ Status SourcePipeline::refuse_record(uint64_t offset, std::string_view line, con
 // twice.
 Status SourcePipeline::trace(const Batch& batch, const Status& untraced,
                              std::vector<std::optional<PartitionClock>> clocks) {
-  std::unique_ptr<Path>& tracer = inputs_[input_].tracer;
-  if (!tracer) tracer = make_path(input_, &nowhere);
+  std::unique_ptr<Path>& tracer = own_->tracer;
+  if (!tracer) tracer = make_path(*own_, input_, &nowhere);
   SetClocks copies;
   for (std::optional<PartitionClock>& clock : clocks) copies.push_back(clock ? &*clock : nullptr);
   tracer->router.set_clocks(std::move(copies));

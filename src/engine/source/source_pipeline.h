@@ -13,11 +13,10 @@ namespace rs {
 class SourcePipeline {
  public:
   SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSink* sink);
-  // Starts a split of one of the job's inputs. `name` is that of its file or stream.
-  void begin(Epoch epoch, Origin origin, std::string_view name, size_t input = 0, SetClocks clocks = {});
-  // Call it before begin(). The later splits of the input reach only the outputs that take this backfill, or all
-  // outputs if it is zero. REQUIRES: it is the same for all splits of the input in one epoch.
-  void use_backfill(size_t input, uint32_t backfill);
+  // Starts a split of one of the job's inputs. `name` is that of its file or stream. Unless `backfill` is zero, the
+  // split reaches only the outputs that take that one. REQUIRES: an epoch has at most one backfill of each input.
+  void begin(Epoch epoch, Origin origin, std::string_view name, size_t input = 0, SetClocks clocks = {},
+             uint32_t backfill = 0);
   // Processes whole lines of the split, which begin at `offset`. See Batch::typed.
   Status lines(uint32_t file, uint64_t offset, std::string_view text, const TypedRows* typed = nullptr);
   // Refuses a line that stands for a record which cannot be a tuple. Fails with `why` unless there is a quarantine.
@@ -29,10 +28,8 @@ class SourcePipeline {
   void use_filters(std::span<const OutputFilter> filters) { router().use_filters(filters); }  // For that input too.
   void end_split();
   void end_epoch();
-  void discard();  // what is open
-  void reset(size_t input) {
-    make_input(input, 0);
-  }  // After an error in that input, it makes its operators anew. Their taps end.
+  void discard();            // what is open
+  void reset(size_t input);  // After an error in that input, it makes its operators anew. Their taps end.
   uint64_t held_bytes() const;
   Chain* chain(size_t number);  // See Task::chain().
   // Where the line stands that ended the job; none: it was no line's fault.
@@ -51,10 +48,10 @@ class SourcePipeline {
     std::unique_ptr<Path> tracer = {};  // The same chain again, whose chunks are dropped. It is made when first needed.
     uint64_t splits = 0;                // In this epoch.
   };
-  std::unique_ptr<Path> make_path(size_t input, ChunkSink* sink);
-  void make_input(size_t input, uint32_t backfill);
+  std::unique_ptr<Path> make_path(const Input& own, size_t input, ChunkSink* sink);
+  void make_input(size_t input, uint32_t backfill, Input* own);
   bool has_refused_before(uint32_t fork) const;
-  ChunkRouter& router() { return inputs_[input_].path->router; }
+  ChunkRouter& router() { return own_->path->router; }
   uint64_t preamble_bytes(uint32_t file, uint64_t offset, std::string_view text) const;
   Status refuse(std::string_view line, const Status& why, uint32_t fork = 0);
   void keep_failed_line(std::string_view line, uint32_t fork);
@@ -67,11 +64,13 @@ class SourcePipeline {
   const TaskSpec& task_;
   ChunkSink* const sink_;
   const bool sink_rejects_rows_;
-  std::vector<Input> inputs_;
+  std::vector<Input>
+      inputs_;  // Those for live rows come first. Each has a second one for backfills, without a path at first.
   Selection short_lines_;
 
   // The block that is being worked on.
   size_t input_ = 0;
+  Input* own_ = nullptr;
   std::string name_;  // The name of its file or stream.
   std::function<std::string(uint64_t)> place_of_;
   std::string first_line_;  // What place_of_ calls the first line of the split.

@@ -337,8 +337,8 @@ void SourceTask::begin_split(SourcePipeline* pipeline, const Dealt& dealt, const
   // Tasks that read their own partitions number their splits separately, but origins must order all of them.
   const auto reader = static_cast<uint64_t>(std::ranges::find(graph_.sources, id_) - graph_.sources.begin());
   const Origin origin{id_, traits_.partitioned ? split.number * graph_.sources.size() + reader : split.number};
-  pipeline->use_backfill(time_.input_of(split), source_->backfill_of(split));
-  pipeline->begin(dealt.epoch, origin, source_->name(split.file), time_.input_of(split), clocks);
+  pipeline->begin(dealt.epoch, origin, source_->name_of(split), time_.input_of(split), clocks,
+                  source_->backfill_of(split));
   pipeline->use_filters(filters);
   if (pipeline->carries_partitions())
     pipeline->set_partition(
@@ -373,7 +373,7 @@ Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetC
 // The output of a program may be anything, and a source that names its lines knows their format itself.
 void SourceTask::warn_if_binary(const Split& split, std::string_view beginning) {
   if (has_warned_of_binary_ || graph_.stages_before > 0 || source_->names_lines(split)) return;
-  const std::string warning = binary_warning(beginning, source_->name(split.file));
+  const std::string warning = binary_warning(beginning, source_->name_of(split));
   has_warned_of_binary_ = !warning.empty();
   if (has_warned_of_binary_) world_.events->task_noted(id_, warning);
 }

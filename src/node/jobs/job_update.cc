@@ -169,6 +169,10 @@ void PlanUpdate::describe() {
   JobAnswer answer{.jobs = {job_info(attempt_->seen, host_.deps().clock.wall_ns())},
                    .changes = plan.changes,
                    .warnings = plan.warnings};
+  answer.changes_views = plan.changes_views;
+  answer.reads_history = plan.reads_history;
+  answer.backfilled_views = plan.backfilled_views;
+  answer.notices = plan.notices;
   if (const std::vector<uint64_t> keys = counts ? (*state_keys_)->state_keys : std::vector<uint64_t>(); !keys.empty()) {
     const GroupGraph groups(attempt_->current.graph);
     uint64_t rows = 0;
@@ -418,6 +422,7 @@ void PlanUpdate::swap() {
   answer.warnings = attempt_->warnings;
   answer.changes_views = attempt_->plan.changes_views;
   answer.reads_history = attempt_->plan.reads_history;
+  answer.backfilled_views = attempt_->plan.backfilled_views;
   answer.notices = attempt_->plan.notices;
   answer.jobs = {
       job_info(answer.changes.empty() && !attempt_->amended ? known->record : *record, host_.deps().clock.wall_ns())};

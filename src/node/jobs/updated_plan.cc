@@ -118,6 +118,7 @@ class UpdatePlanner {
                        .warnings = change.warnings,
                        .changes_views = change.changes_views,
                        .reads_history = change.reads_history,
+                       .backfilled_views = change.backfilled_views,
                        .notices = change.notices};
     update.changes.insert(update.changes.end(), respelled_.begin(), respelled_.end());
     if (update.job.graph.discards_backlogs)  // Only the fill knows the number.

@@ -31,6 +31,7 @@ struct UpdatedPlan {
   std::vector<uint32_t> read_groups = {};     // These three are those of JobChange.
   std::vector<std::string> warnings = {};
   bool changes_views = false, reads_history = false;  // See JobChange.
+  std::vector<std::string> backfilled_views = {};     // The same.
   std::vector<std::string> notices = {};
 };
 

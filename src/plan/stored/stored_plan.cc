@@ -60,6 +60,7 @@ void copy_fields(Copier& copier, OutputSpec& output, stored::Output& message) {
   RS_COPY_VALUE(choice(output.appended_errors, AppendedErrors::kKept), appended_errors);
   RS_COPY_VALUE(output.prefers_quarantine, prefers_quarantine);
   RS_COPY_VALUE(output.backfill, backfill);
+  RS_COPY_VALUE(output.takes_any_order, takes_any_order);
 }
 
 template <class Copier>

@@ -28,12 +28,13 @@ struct KeptViews {
   static constexpr OperatorTraits kTraits = {
       .stateful = true, .keys = KeyEffect::kDrops, .one_task = "the task of the views", .awaits_input = true};
   std::vector<views::Definition> views;
-  bool fills_from_views = false;
+  bool fills_from_views = false;  // These two are those of ViewFill.
+  std::vector<ViewFill::Copy> copies = {};
 };
 template <class Fields>
 void fields_of(KeptViews& kept, Fields& f) {
   f(kept.views);
-  f.tail(kept, &KeptViews::fills_from_views);
+  f.tail(kept, &KeptViews::fills_from_views, &KeptViews::copies);
 }
 
 // The first byte of the body of an entry. All entries have the empty key.
@@ -543,13 +544,13 @@ Status read_changes(std::string_view body, const std::function<void(uint64_t, st
 }
 }  // namespace
 
-VerbPtr views_verb(std::vector<views::Definition> views, bool fills_from_views) {
-  return make_verb<ViewsVerb>({std::move(views), fills_from_views});
+VerbPtr views_verb(std::vector<views::Definition> views, ViewFill fill) {
+  return make_verb<ViewsVerb>({std::move(views), fill.reads_rows, std::move(fill.copies)});
 }
 
-bool fills_from_views(const Graph& graph) {
+ViewFill view_fill_of(const Graph& graph) {
   const KeptViews* const kept = kept_views_of(graph);
-  return kept != nullptr && kept->fills_from_views;
+  return kept != nullptr ? ViewFill{kept->fills_from_views, kept->copies} : ViewFill();
 }
 
 std::string view_change_entry(ViewSwap swap) { return entry_of(kChangeEntry, std::string(1, static_cast<char>(swap))); }

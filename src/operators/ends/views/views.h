@@ -12,9 +12,22 @@
 #include "views/definition.h"
 
 namespace rs {
-// With `fills_from_views`, the fill that leads to this plan reads rows of the previous plan's views (V5).
-VerbPtr views_verb(std::vector<views::Definition> views, bool fills_from_views = false);
-bool fills_from_views(const Graph& graph);
+// What the fill that leads to a plan takes from the views of the previous one (V5).
+struct ViewFill {
+  struct Copy {  // A new view gets the rows of an old one as they are.
+    uint64_t from = 0, to = 0;
+    bool operator==(const Copy&) const = default;
+  };
+  bool reads_rows = false;  // It passes some of them through the new stages.
+  std::vector<Copy> copies = {};
+};
+template <class Fields>
+void fields_of(ViewFill::Copy& copy, Fields& f) {
+  f(copy.from, copy.to);
+}
+
+VerbPtr views_verb(std::vector<views::Definition> views, ViewFill fill = {});
+ViewFill view_fill_of(const Graph& graph);
 std::vector<views::Definition> views_of(const Graph& graph);  // It is empty for a job without views.
 
 // A fill (V5) writes these entries of the operator's log: the first once, and then the rows and errors of the new
