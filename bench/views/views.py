@@ -13,10 +13,11 @@ import sys
 import tempfile
 import threading
 import time
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from statistics import median
-from typing import Any
+from typing import IO, Any
 
 from bench.method.job_times import RunningCluster
 from bench.method.parts import MIN_RUNS, Result, command_line, measure_parts
@@ -51,15 +52,19 @@ class Job:
         self.process.communicate()
 
     def await_balance(self, account: int, balance: int) -> None:
-        deadline = time.monotonic() + PATIENCE_S
-        while time.monotonic() < deadline and self.process.poll() is None:
-            with contextlib.suppress(require("psycopg").Error), require("psycopg").connect(self.url, autocommit=True) as reader:
-                while time.monotonic() < deadline:
-                    if reader.execute(LOOKUP + str(account)).fetchone() == (balance,):
-                        return
-                    time.sleep(0.01)
-            time.sleep(0.02)
-        raise OSError(f"account {account} has not got the balance {balance}")
+        await_balance(self.url, account, balance, lambda: self.process.poll() is None)
+
+
+def await_balance(url: str, account: int, balance: int, is_alive: Callable[[], bool] = lambda: True) -> None:
+    deadline = time.monotonic() + PATIENCE_S
+    while time.monotonic() < deadline and is_alive():
+        with contextlib.suppress(require("psycopg").Error), require("psycopg").connect(url, autocommit=True) as reader:
+            while time.monotonic() < deadline:
+                if reader.execute(LOOKUP + str(account)).fetchone() == (balance,):
+                    return
+                time.sleep(0.01)
+        time.sleep(0.02)
+    raise OSError(f"account {account} has not got the balance {balance}")
 
 
 @contextlib.contextmanager
@@ -285,21 +290,20 @@ def fill(options: argparse.Namespace) -> Result:
 
 
 @contextlib.contextmanager
-def changing(job: Job, rows: int, waits: list[float]) -> Iterator[None]:
-    """Appends 5,000 changes a second to the job's log, and appends the longest time that one has taken to show."""
+def changing(url: str, log: IO[str], rows: int, waits: list[float]) -> Iterator[None]:
+    """Appends 5,000 changes a second to a job's log, and appends the longest time that one has taken to show."""
     ended, written, longest = threading.Event(), [time.monotonic()], [0.0]
     base = time.time_ns() // 1000
 
     def write() -> None:
-        with open(job.folder / "log", "a", encoding="ascii") as log:
-            while not ended.wait(max(0.0, written[0] + len(written) / 100 - time.monotonic())):
-                changes = [(account, 1) for account in random.sample(range(1, rows), 49)] + [(0, base + len(written))]
-                written.append(time.monotonic())
-                log.write("".join(f'{{"id":{account},"balance":{balance}}}\n' for account, balance in changes))
-                log.flush()
+        while not ended.wait(max(0.0, written[0] + len(written) / 100 - time.monotonic())):
+            changes = [(account, 1) for account in random.sample(range(1, rows), 49)] + [(0, base + len(written))]
+            written.append(time.monotonic())
+            log.write("".join(f'{{"id":{account},"balance":{balance}}}\n' for account, balance in changes))
+            log.flush()
 
     def read() -> None:
-        with require("psycopg").connect(job.url, autocommit=True) as reader:
+        with require("psycopg").connect(url, autocommit=True) as reader:
             while True:
                 has_ended = ended.is_set()
                 shown = max(0, reader.execute(LOOKUP + "0").fetchone()[0] - base)
@@ -333,53 +337,88 @@ def cause_snapshot(job: Job, client: Any) -> None:
         time.sleep(0.01)
 
 
+class Statements:
+    """Has the times of the statements on a table with so many rows, and the longest waits of its changes."""
+
+    SCRIPT = ("CREATE TABLE accounts (id bigint, balance bigint) FROM 'json:tail:log changes=upserts key=id';"
+              "CREATE TABLE tiny (id bigint) FROM 'json:tail:tiny changes=upserts key=id'")
+
+    def __init__(self, options: argparse.Namespace) -> None:
+        self.rows = 10_000 if options.short else 5_000_000
+        self.log = "".join(f'{{"id":{account},"balance":0}}\n' for account in range(self.rows))
+        self.times: dict[str, list[float]] = defaultdict(list)
+        self.waits: dict[str, list[float]] = defaultdict(list)
+
+    @contextlib.contextmanager
+    def timed(self, name: str) -> Iterator[None]:
+        start = time.monotonic()
+        yield
+        self.times[name].append(time.monotonic() - start)
+
+    def run(self, url: str, log: IO[str]) -> None:
+        work = {"create a view of the tiny table": ("CREATE MATERIALIZED VIEW one AS SELECT count(*) FROM tiny", "FROM one", 0),
+                "create a view of the large table": ("CREATE MATERIALIZED VIEW total AS SELECT sum(id) FROM accounts",
+                                                     "FROM total", self.rows * (self.rows - 1) // 2),
+                "drop that view": ("DROP MATERIALIZED VIEW total", "FROM one", 0),
+                "create a view with as many rows": ("CREATE MATERIALIZED VIEW next AS SELECT id, balance + 1 FROM accounts",
+                                                    "SELECT id FROM next WHERE id = 1", 1),
+                "replace it": ("CREATE OR REPLACE MATERIALIZED VIEW next AS SELECT id, balance + 1 FROM accounts WHERE id > 1",
+                               "SELECT count(*) FROM next WHERE id = 1", 0),
+                "drop it": ("DROP MATERIALIZED VIEW next", "FROM one", 0)}
+        with require("psycopg").connect(url, autocommit=True) as client:
+            for name, (statement, query, answer) in work.items():
+                with changing(url, log, self.rows - 1, self.waits[name]), self.timed(name):
+                    client.execute(statement)
+                    if client.execute(query).fetchone() != (answer,):
+                        raise OSError(f"{query} is wrong")
+
+    def result(self, method: str) -> Result:
+        lines = [[name, str(MIN_RUNS), spread(found), spread(self.waits[name]) if name in self.waits else ""]
+                 for name, found in self.times.items()]
+        return Result(method + "\n\n" + table(["", "runs", "time, s", "longest wait of a change, s"], lines),
+                      flattened("value", {"time": self.times, "wait": self.waits}))
+
+
 def statements(options: argparse.Namespace) -> Result:
     """Statements beside a large table that changes"""
-    rows = 10_000 if options.short else 5_000_000
-    script = ("CREATE TABLE accounts (id bigint, balance bigint) FROM 'json:tail:log changes=upserts key=id';"
-              "CREATE TABLE tiny (id bigint) FROM 'json:tail:tiny changes=upserts key=id'")
-    work = {"create a view of the tiny table": ("CREATE MATERIALIZED VIEW one AS SELECT count(*) FROM tiny", "FROM one", 0),
-            "create a view of the large table": ("CREATE MATERIALIZED VIEW total AS SELECT sum(id) FROM accounts",
-                                                 "FROM total", rows * (rows - 1) // 2),
-            "drop that view": ("DROP MATERIALIZED VIEW total", "FROM one", 0),
-            "create a view with as many rows": ("CREATE MATERIALIZED VIEW next AS SELECT id, balance + 1 FROM accounts",
-                                                "SELECT id FROM next WHERE id = 1", 1),
-            "replace it": ("CREATE OR REPLACE MATERIALIZED VIEW next AS SELECT id, balance + 1 FROM accounts WHERE id > 1",
-                           "SELECT count(*) FROM next WHERE id = 1", 0),
-            "drop it": ("DROP MATERIALIZED VIEW next", "FROM one", 0)}
-    snapshot = "34 small statements, and a snapshot"
-    times: dict[str, list[float]] = {name: [] for name in ("first load", *work, snapshot, "first answer after kill -9")}
-    waits: dict[str, list[float]] = {name: [] for name in (*work, snapshot)}
-    log = "".join(f'{{"id":{account},"balance":0}}\n' for account in range(rows))
+    found, snapshot = Statements(options), "34 small statements, and a snapshot"
     with PostgresServer({}) as server:
         for _ in range(MIN_RUNS):
-            with running(options, server, script, True, log) as job:
-                start = time.monotonic()
-                job.await_balance(rows - 1, 0)
-                times["first load"].append(time.monotonic() - start)
-                with require("psycopg").connect(job.url, autocommit=True) as client:
-                    for name, (statement, query, answer) in work.items():
-                        with changing(job, rows - 1, waits[name]):
-                            start = time.monotonic()
-                            client.execute(statement)
-                            if client.execute(query).fetchone() != (answer,):
-                                raise OSError(f"{query} is wrong")
-                            times[name].append(time.monotonic() - start)
-                    with changing(job, rows - 1, waits[snapshot]):
-                        start = time.monotonic()
-                        cause_snapshot(job, client)
-                        times[snapshot].append(time.monotonic() - start)
+            with (running(options, server, found.SCRIPT, True, found.log) as job,
+                  open(job.folder / "log", "a", encoding="ascii") as log):
+                with found.timed("first load"):
+                    job.await_balance(found.rows - 1, 0)
+                found.run(job.url, log)
+                with (require("psycopg").connect(job.url, autocommit=True) as client,
+                      changing(job.url, log, found.rows - 1, found.waits[snapshot]), found.timed(snapshot)):
+                    cause_snapshot(job, client)
                 job.kill()
-                job.command.remove(script)
-                start = time.monotonic()
-                job.start()
-                job.await_balance(rows - 1, 0)
-                times["first answer after kill -9"].append(time.monotonic() - start)
-    lines = [[name, str(MIN_RUNS), spread(found), spread(waits[name]) if name in waits else ""] for name, found in times.items()]
-    return Result(f"A job serves a file of upserts with {rows:,} rows, and an empty table. During each statement the file gets "
-                  "5,000 changes a second, and a client notes the longest time until one of them shows.\n\n"
-                  + table(["", "runs", "time, s", "longest wait of a change, s"], lines),
-                  flattened("value", {"time": times, "wait": waits}))
+                job.command.remove(found.SCRIPT)
+                with found.timed("first answer after kill -9"):
+                    job.start()
+                    job.await_balance(found.rows - 1, 0)
+    return found.result(f"A job serves a file of upserts with {found.rows:,} rows, and an empty table. During each statement "
+                        "the file gets 5,000 changes a second, and a client notes the longest time until one of them shows.")
+
+
+def two_nodes(options: argparse.Namespace) -> Result:
+    """The same statements on two nodes"""
+    found = Statements(options)
+    for _ in range(MIN_RUNS):
+        with RunningCluster(options.binary, 2) as cluster:
+            for name in ("log", "tiny"):
+                cluster.run("stream", "create", name)
+            append = cluster.argv("stream", "append", "-q", "log")
+            subprocess.run(append, input=found.log, text=True, check=True)
+            port = cluster.call(cluster.names[0], "GET", "/api/v1/status")["sql"].rpartition(":")[2]
+            url = f"postgresql://bench:{Path(cluster.path('token')).read_text().strip()}@127.0.0.1:{port}/shop?sslmode=disable"
+            with found.timed("first load"):
+                cluster.submit("--serve", "--name", "shop", found.SCRIPT.replace("tail:", "stream:"))
+                await_balance(url, found.rows - 1, 0)
+            with subprocess.Popen(append, stdin=subprocess.PIPE, text=True) as writer:
+                assert writer.stdin
+                found.run(url, writer.stdin)
+    return found.result("Two nodes on one machine serve the same tables from streams. A wait includes the append.")
 
 
 def usage_of(pids: list[int]) -> tuple[float, float]:
@@ -427,5 +466,5 @@ def many(options: argparse.Namespace) -> Result:
 
 
 if __name__ == "__main__":
-    PARTS = [lookups, indexed, freshness, changes, recovery, fill, statements, many]
+    PARTS = [lookups, indexed, freshness, changes, recovery, fill, statements, two_nodes, many]
     sys.exit(measure_parts("views", command_line("views", __doc__, PARTS).parse_args()))

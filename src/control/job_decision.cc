@@ -62,6 +62,7 @@ JobRecord next_layout(const JobFacts& facts, Epoch last) {
   next.former_processes += next.processes.size();
   next.fills_behind.reset();
   next.fill_logs = 0;
+  next.heir = {};
   ProcessCounts others = facts.running;
   std::vector<Uuid> staying;
   for (const Assignment& process : std::exchange(next.processes, {})) {
@@ -255,6 +256,33 @@ std::optional<JobDecision> decide_fill(const JobFacts& facts) {
   return decision;
 }
 
+// V11: returns nothing while it waits for the filler or the drain. Processes are replaced meanwhile as at other times.
+std::optional<JobRecord> decide_in_place(const JobFacts& facts, const InPlaceFill& fill) {
+  const JobRecord& record = facts.record;
+  const auto filler = static_cast<size_t>(std::ranges::find(record.processes, fill.filler, &Assignment::incarnation) -
+                                          record.processes.begin());
+  const ProcessReport* const report = facts.reports[filler];
+  if (report == nullptr || !report->fill || report->fill->spec != record.next.value().spec) return std::nullopt;
+  JobRecord next = record;
+  std::optional<InPlaceFill>& own = next.next.value().update.value().in_place;
+  switch (report->fill->state) {
+    case FillReport::State::kDeclined:
+      own.reset();
+      return next;
+    case FillReport::State::kFailed:
+      abandon_update(&next, report->fill->failure);
+      return next;
+    case FillReport::State::kCaughtUp:
+      own = {fill.filler, true, fill.drained ? fill.drained : drained_epoch(facts)};
+      return own != fill ? std::optional(next) : std::nullopt;
+    case FillReport::State::kWritten:
+      if (facts.usable.empty() || !fill.drained) return std::nullopt;
+      next = next_layout(facts, *fill.drained);
+      next.heir = next.processes.at(filler).incarnation;
+      return next;
+  }
+  return std::nullopt;
+}
 }  // namespace
 
 std::string process_name(const ProcessReport* report, ProcessId process) {
@@ -290,7 +318,9 @@ std::optional<JobDecision> decide(const JobFacts& facts) {
   RS_CHECK(!has_ended(record.state) && facts.reports.size() == record.processes.size(), "a job that runs");
   if (record.fills_behind) return decide_fill(facts);
   if (all_finished(facts)) return JobDecision{finished(facts), {}};
-  if (const std::optional<Epoch> last = drained_epoch(facts); last && !facts.usable.empty()) {
+  if (const InPlaceFill* const fill = in_place_fill(record)) {
+    if (std::optional<JobRecord> next = decide_in_place(facts, *fill)) return JobDecision{*std::move(next), {}};
+  } else if (const std::optional<Epoch> last = drained_epoch(facts); last && !facts.usable.empty()) {
     if (record.next->update && record.next->update->fill_logs > 0) return begin_fill(facts, *last);
     return JobDecision{stops_for_snapshot(record) ? stopped(facts) : next_layout(facts, *last), {}};
   }

@@ -189,6 +189,61 @@ TEST_F(JobDecisionTest, AJobGetsItsNextLayoutWhenAllItTookInIsInItsOutput) {
   EXPECT_EQ(next.processes[4].incarnation, Incarnation(8));
 }
 
+class InPlaceDecisionTest : public JobDecisionTest {
+ protected:
+  void SetUp() override {
+    record_.spec = {1, 1};
+    PlanChange update{.text = "next", .fill_logs = 1, .staying_processes = 2};
+    update.in_place = {record_.processes[1].incarnation};
+    ASSERT_TRUE(change_layout(&record_, {{2, 2}, 3, update}));
+    for (uint32_t i = 0; i < 3; ++i) report(i, State::kRunning, 8);
+  }
+  void decide_after(FillReport::State state) {
+    reports_[1].fill = {{2, 2}, state, "why"};
+    record_ = decode_record(encode_record(decision().value().next)).value();
+  }
+  void drain() {
+    decide_after(FillReport::State::kCaughtUp);
+    reports_[0].stopped_behind = Epoch(8);
+    decide_after(FillReport::State::kCaughtUp);
+  }
+};
+
+TEST_F(InPlaceDecisionTest, TheJobPausesOnlyWhenTheFillHasCaughtUp) {
+  EXPECT_FALSE(pauses(record_));
+  reports_[1].fill = {{3, 3}, FillReport::State::kCaughtUp};
+  EXPECT_EQ(decision(), std::nullopt) << "that is the fill of another update";
+  drain();
+  EXPECT_TRUE(pauses(record_));
+  EXPECT_EQ(decision(), std::nullopt);
+  decide_after(FillReport::State::kWritten);
+  EXPECT_EQ(record_.begins_behind, Epoch(8));
+  EXPECT_EQ(record_.heir, record_.processes[1].incarnation);
+}
+
+TEST_F(InPlaceDecisionTest, AFailureReplacesTheProcessesOnlyIfTheyMayHavePaused) {
+  const JobRecord asked = record_;
+  decide_after(FillReport::State::kFailed);
+  EXPECT_EQ(record_.processes, asked.processes);
+  EXPECT_EQ(record_.failed_update, "why");
+  record_ = asked;
+  drain();
+  decide_after(FillReport::State::kFailed);
+  EXPECT_NE(record_.processes, asked.processes);
+}
+
+TEST_F(InPlaceDecisionTest, WithoutItsFillerTheUpdateIsFilledFromTheLogs) {
+  drain();
+  reports_[1].state = State::kExited;
+  record_ = decision().value().next;
+  EXPECT_TRUE(pauses(record_));
+  report(1, State::kRunning, 8);
+  record_ = decision().value().next;
+  EXPECT_EQ(record_.fills_behind, Epoch(8));
+  report(0, State::kFinished);
+  EXPECT_EQ(decision().value().next.heir, Incarnation());
+}
+
 TEST_F(JobDecisionTest, AChangeWaitsUntilTheOneBeforeItIsOver) {
   record_.loads_from = {1, 1};
   record_.begins_behind = Epoch(8);

@@ -10,10 +10,13 @@ namespace rs {
 namespace {
 // Each format has more fields than the one before.
 constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3, kResumeFormat = 4, kLateRowsFormat = 5,
-               kSubmitterFormat = 6, kSqlFormat = 7, kFillFormat = 8, kFormerSourcesFormat = 9, kFactsFormat = 10;
+               kSubmitterFormat = 6, kSqlFormat = 7, kFillFormat = 8, kFormerSourcesFormat = 9, kFactsFormat = 10,
+               kInPlaceFormat = 11;
 
 // A record is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char record_format(const JobRecord& record) {
+  if (record.heir.value != 0 || (record.next && record.next->update && record.next->update->in_place))
+    return kInPlaceFormat;
   if (record.facts || (record.next && record.next->update && record.next->update->facts)) return kFactsFormat;
   if (record.former_tuples_in > 0 || record.former_bytes_in > 0 || (record.next && record.next->remaining_sources > 0))
     return kFormerSourcesFormat;
@@ -83,6 +86,10 @@ void fields_of(DefinitionFacts& facts, Fields& f) {
     facts.branch_outputs, facts.scripts, facts.inferred_time);
 }
 template <class Fields>
+void fields_of(InPlaceFill& fill, Fields& f) {
+  f(fill.filler, fill.has_caught_up, fill.drained);
+}
+template <class Fields>
 void fields_of(KeptState& kept, Fields& f) {
   f(kept.until_wall_ns, kept.draining, kept.former_tuples_out);
 }
@@ -118,6 +125,9 @@ void record_fields(char format, JobRecord& record, Fields& f) {
   if (format < kFactsFormat) return;
   f(record.facts);
   if (record.next && record.next->update) f(record.next->update->facts);
+  if (format < kInPlaceFormat) return;
+  f(record.heir);
+  if (record.next && record.next->update) f(record.next->update->in_place);
 }
 
 bool needs_current_release(const JobRecord& record) {
@@ -139,7 +149,8 @@ void end_job(JobRecord* record, JobState state, std::string_view reason, int64_t
 bool stop_job(JobRecord* record, bool drain, int64_t wall_ns) {
   if (has_ended(record->state) || (drain && record->state == JobState::kDraining)) return false;
   if (drain) {
-    if (record->fills_behind) abandon_update(record, "the job was told to drain");
+    const InPlaceFill* const fill = in_place_fill(*record);
+    if (record->fills_behind || (fill != nullptr && fill->drained)) abandon_update(record, "the job was told to drain");
     record->state = JobState::kDraining;
   } else {
     end_job(record, JobState::kCanceled, "", wall_ns);
@@ -158,15 +169,27 @@ bool change_layout(JobRecord* record, const NextLayout& next) {
 
 bool abandon_update(JobRecord* record, std::string_view why) {
   if (!record->next || !record->next->update || record->state != JobState::kRunning) return false;
+  if (!fills_beside(*record))
+    for (Assignment& process : record->processes) process.incarnation = Incarnation(++record->minted);
   record->next.reset();
   record->fills_behind.reset();
   record->failed_update = why.substr(0, kMostRecordText);
-  for (Assignment& process : record->processes) process.incarnation = Incarnation(++record->minted);
   return true;
 }
 
+const InPlaceFill* in_place_fill(const JobRecord& record) {
+  if (record.state != JobState::kRunning || !record.next || !record.next->update) return nullptr;
+  const std::optional<InPlaceFill>& fill = record.next->update->in_place;
+  return fill && std::ranges::count(record.processes, fill->filler, &Assignment::incarnation) > 0 ? &*fill : nullptr;
+}
+
+bool fills_beside(const JobRecord& record) {
+  const InPlaceFill* const fill = in_place_fill(record);
+  return fill != nullptr && !fill->has_caught_up;
+}
+
 bool pauses(const JobRecord& record) {
-  return record.state == JobState::kRunning && record.next && record.loads_from == Uuid();
+  return record.state == JobState::kRunning && record.next && record.loads_from == Uuid() && !fills_beside(record);
 }
 
 bool is_changing(const JobRecord& record) { return record.next || record.loads_from != Uuid(); }

@@ -37,6 +37,14 @@ struct JobTotals {  // of all lives of its tasks
   bool operator==(const JobTotals&) const = default;
 };
 
+// The process of the views does the fill of an update beside its tasks, and takes their states along (V9, V11).
+struct InPlaceFill {
+  Incarnation filler;                 // Of that process. If it is replaced, the update goes on without all this.
+  bool has_caught_up = false;         // The job does not pause before.
+  std::optional<Epoch> drained = {};  // The last epoch of the layout, once all processes have committed it.
+  bool operator==(const InPlaceFill&) const = default;
+};
+
 struct PlanChange {  // What an update changes in the record when it takes effect.
   std::string text;
   std::optional<Scaling> scaling;
@@ -44,6 +52,7 @@ struct PlanChange {  // What an update changes in the record when it takes effec
   uint32_t fill_logs = 0;          // Unless it is zero, a fill writes so many logs after the drain (V5).
   uint32_t staying_processes = 0;  // So many of the first processes stay on their nodes, so that the views do.
   std::optional<DefinitionFacts> facts = {};
+  std::optional<InPlaceFill> in_place = {};
   bool operator==(const PlanChange&) const = default;
 };
 
@@ -104,6 +113,9 @@ struct JobRecord {
   uint64_t former_tuples_in = 0, former_bytes_in = 0;  // Read by source tasks that a rescale has removed.
   // They are stored from kLevel060 on. control/released/recorded_text.h stands in for them before that.
   std::optional<DefinitionFacts> facts = {};
+  // Unless it is zero, the log of the circuit continues that of the layout before, and this incarnation of its process
+  // may begin with the states that the filler has in memory (V11).
+  Incarnation heir = {};
   bool operator==(const JobRecord&) const = default;
 };
 constexpr size_t kMostRecordText = 4096;
@@ -116,9 +128,12 @@ void end_job(JobRecord* record, JobState state, std::string_view reason, int64_t
 bool stop_job(JobRecord* record, bool drain, int64_t wall_ns);
 // Asks for another layout, instead of one that was asked for and not reached. False: the job has ended, or is about to.
 bool change_layout(JobRecord* record, const NextLayout& next);
-// Gives up an update that has not taken effect. All processes get new incarnations, because they may have paused for
+// Gives up an update that has not taken effect. All processes get new incarnations, if they may have paused for
 // it. Returns false if there is no such update.
 bool abandon_update(JobRecord* record, std::string_view why);
+
+const InPlaceFill* in_place_fill(const JobRecord& record);  // It is null unless the job runs, and so does that filler.
+bool fills_beside(const JobRecord& record);                 // There is such a fill, and it has not caught up.
 
 // Does the job take nothing more in until it has its next layout? A change waits for the one before it. Only
 // abandon_update() takes one back, because a report that the input has stopped does not say for which change.

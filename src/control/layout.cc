@@ -309,6 +309,16 @@ FormerStage former_stage(const SubmittedJob& job, TaskId task, Epoch begins_behi
   return former;
 }
 
+std::array<TaskId, 2> continued_logs(const SubmittedJob& job) {
+  return {former_stage(job, views_task(job.graph).value(), Epoch(1)).logs.at(0),
+          TaskId(first_former_id(job, static_cast<uint32_t>(job.former.size()) - 1))};
+}
+
+TaskId first_fill_log(const SubmittedJob& next, const Graph& before) {
+  const auto groups = static_cast<uint32_t>(group_sizes(before).size());
+  return TaskId(kFirstFillLog.value + std::max(next.first_fill, groups) - groups);
+}
+
 // The kind of a group that no present one continues is not stored, so it is assumed to have had logs.
 std::vector<FormerTask> former_tasks(const SubmittedJob& job) {
   const Shape shape(job);

@@ -2,6 +2,7 @@
 // update may also add and remove groups of tasks (docs/internals/design/updates.md#updates). Pure.
 #pragma once
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -50,6 +51,11 @@ void insert_new_group(SubmittedJob* job, uint32_t group);
 // Where a task of this layout starts if it has no log yet. The id of a former log is the id that its task had, plus the
 // number of tasks in this layout.
 FormerStage former_stage(const SubmittedJob& job, TaskId task, Epoch begins_behind);
+
+// V11: the former logs of which that of the circuit consists if the record has an heir. The second is that of the fill.
+std::array<TaskId, 2> continued_logs(const SubmittedJob& job);
+// What the process that does the fill for `next` calls the log of its first filled group. `before` is its own graph.
+TaskId first_fill_log(const SubmittedJob& next, const Graph& before);
 
 struct FormerTask {
   TaskId id;                       // As in former_stage().

@@ -14,7 +14,7 @@ using State = ProcessReport::State;
 
 bool tells_news(const ProcessReport& before, const ProcessReport& now) {  // that can't wait for the next second
   return before.state != now.state || before.endpoint != now.endpoint || before.unreachable != now.unreachable ||
-         before.stopped_behind != now.stopped_behind;
+         before.stopped_behind != now.stopped_behind || before.fill != now.fill;
 }
 }  // namespace
 

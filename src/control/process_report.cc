@@ -52,7 +52,7 @@ void report_fields(char format, ProcessReport& report, Fields& f) {
   for (TaskFacts& task : report.tasks) f(task.symptoms.row_error);
   if (format < kPartsReportFormat) return;
   report.isolates_failures = true;
-  f(report.parts);
+  f(report.parts, report.fill);
   for (TaskFacts& task : report.tasks)
     f(task.symptoms.inputs, task.symptoms.results, task.symptoms.busy_percent, task.outage, task.symptoms.backlog);
 }
@@ -74,6 +74,10 @@ void fields_of(JobParts::Result& result, Fields& f) {
 template <class Fields>
 void fields_of(JobParts& parts, Fields& f) {
   f(parts.pacer, parts.sources, parts.results);
+}
+template <class Fields>
+void fields_of(FillReport& fill, Fields& f) {
+  f(fill.spec, choice(fill.state, FillReport::State::kFailed), fill.failure);
 }
 template <class Fields>
 void fields_of(WorkCounts& work, Fields& f) {
@@ -116,6 +120,7 @@ void drop_metrics(ProcessReport* report) {
   report->metrics.reset();
   report->isolates_failures = false;
   report->parts.reset();
+  report->fill.reset();
   for (TaskFacts& task : report->tasks) task.symptoms = {};
 }
 

@@ -84,6 +84,19 @@ enum class FailureKind : uint8_t {
 };
 FailureKind failure_kind_of(const Status& error);  // Returns kTransient or kPermanent.
 
+struct FillReport {  // See InPlaceFill.
+  enum class State : uint8_t {
+    kCaughtUp,
+    kWritten,   // Its logs are durable, and hold the states after the last epoch.
+    kDeclined,  // This fill needs a drained job.
+    kFailed,
+  };
+  Uuid spec;  // Of the next layout.
+  State state = State::kCaughtUp;
+  std::string failure = {};
+  bool operator==(const FillReport&) const = default;
+};
+
 struct ProcessReport {
   enum class State : uint8_t {
     kStarting,
@@ -125,7 +138,8 @@ struct ProcessReport {
   TimeReport time = {};                                // Of the clocks of its tasks.
   std::optional<ProcessMetrics> metrics = {};          // Unset if its node or the leader runs an earlier release.
   bool isolates_failures = false;                      // See Graph.
-  std::optional<JobParts> parts = {};  // In such a job, the processes of the pacer and of the views have it.
+  std::optional<JobParts> parts = {};   // In such a job, the processes of the pacer and of the views have it.
+  std::optional<FillReport> fill = {};  // Only in such a job.
   bool operator==(const ProcessReport&) const = default;
 };
 

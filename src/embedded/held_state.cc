@@ -2,18 +2,12 @@
 
 #include <utility>
 
-#include "base/time.h"
 #include "embedded/embedded.h"
 #include "embedded/journal/open_journal.h"
 #include "embedded/update_queue.h"
 #include "io/real/real.h"
 
 namespace rs {
-namespace {
-// A circuit that has committed no epoch for so long cannot begin a fill, so the job is drained without one.
-constexpr int64_t kFillPatienceNs = kSecond;
-}  // namespace
-
 class HeldState::Parts {
  public:
   explicit Parts(bool is_lasting) : lasts(is_lasting) {}
@@ -41,7 +35,7 @@ class HeldState::Parts {
 
   void drop_update() {
     if (update == nullptr) return;
-    update->feed().leave(false);
+    update->fill().feed().leave(false);
     updates->dispose(std::move(update));
   }
   void drop_states() {
@@ -49,13 +43,11 @@ class HeldState::Parts {
     kept = {};
   }
 
-  Status open_update(UpdatePlan plan, LiveUpdate::Deps deps) {
+  Status open_update(UpdatePlan plan, LiveFill::Deps deps) {
     RS_ASSIGN_OR_RETURN(writer, journal->get()->take_incarnations());
-    deps.journal = journal->get();
-    deps.layout = layout;
-    deps.last_tried = last_tried;
     deps.writer = writer;
-    RS_ASSIGN_OR_RETURN(opened, LiveUpdate::open(std::move(plan), updates->with_wakers(std::move(deps))));
+    RS_ASSIGN_OR_RETURN(opened, LiveUpdate::open(std::move(plan), {journal->get(), layout, last_tried,
+                                                                   updates->with_wakers(std::move(deps))}));
     update = std::move(opened);
     if (update != nullptr) last_tried = update->next_layout();
     return Ok();
@@ -127,7 +119,7 @@ Status HeldState::begin_update(UpdatePlan plan, ScratchOptions scratch) {
   if (!held.updates) return Ok();
   RS_RETURN_IF_ERROR(held.open_update(std::move(plan), {.scratch = std::move(scratch)}));
   held.update_ns = held.clock->now_ns();
-  if (held.update != nullptr && !held.update->can_run_beside()) held.drop_update();
+  if (held.update != nullptr && !held.update->fill().can_run_beside()) held.drop_update();
   held.updates->run(held.update);
   return Ok();
 }
@@ -135,8 +127,8 @@ Status HeldState::begin_update(UpdatePlan plan, ScratchOptions scratch) {
 StatusOr<bool> HeldState::is_ready_for_update() {
   const Parts& held = *parts_;
   if (held.update == nullptr) return true;
-  RS_ASSIGN_OR_RETURN(is_ready, held.update->is_ready());
-  return is_ready || (!held.update->has_begun() && held.clock->now_ns() >= held.update_ns + kFillPatienceNs);
+  RS_ASSIGN_OR_RETURN(is_ready, held.update->fill().is_ready());
+  return is_ready || (!held.update->fill().has_begun() && held.clock->now_ns() >= held.update_ns + kFillPatienceNs);
 }
 
 // The thread of the circuit makes its members leave the fill.
@@ -151,7 +143,7 @@ StatusOr<uint32_t> HeldState::write_next_layout(LayoutMove move) {
   RS_RETURN_IF_ERROR(held.open_journal());
   if (!held.kept.tasks.empty() && move.layout == held.layout) {
     UpdatePlan plan{move.before, move.now, move.origins, move.filled};
-    if (held.update != nullptr && !held.update->has_plan(plan)) held.drop_update();
+    if (held.update != nullptr && !held.update->fill().has_plan(plan)) held.drop_update();
     if (held.update == nullptr)
       RS_RETURN_IF_ERROR(held.open_update(std::move(plan), {.scratch = move.scratch->options(), .warn = move.warn}));
   }

@@ -14,12 +14,12 @@ io::Wake UpdateQueue::step() {
   lock.lock();
   const std::shared_ptr<LiveUpdate> update = update_;
   lock.unlock();
-  return update != nullptr ? update->step() : io::Wake();
+  return update != nullptr ? update->fill().step() : io::Wake();
 }
 
 void UpdateQueue::feed(std::shared_ptr<LiveUpdate> update) {
   if (fed_ == update) return;
-  if (fed_ != nullptr) fed_->feed().leave(false);
+  if (fed_ != nullptr) fed_->fill().feed().leave(false);
   dispose(std::exchange(fed_, std::move(update)));
 }
 
@@ -28,7 +28,7 @@ bool UpdateQueue::read_step(const IdleCircuit& circuit) {
   std::shared_ptr<LiveUpdate> update = update_;
   lock.unlock();
   feed(std::move(update));
-  return fed_ != nullptr && fed_->feed().step(circuit);
+  return fed_ != nullptr && fed_->fill().feed().step(circuit);
 }
 
 void UpdateQueue::attach(std::function<void()> wake_circuit, std::function<void()> wake_control) {
@@ -42,7 +42,7 @@ void UpdateQueue::call(const std::function<void()>& waker) {
   if (waker) waker();
 }
 
-LiveUpdate::Deps UpdateQueue::with_wakers(LiveUpdate::Deps deps) {
+LiveFill::Deps UpdateQueue::with_wakers(LiveFill::Deps deps) {
   deps.wake_fill = [this] { runner_.wake(this); };
   deps.wake_circuit = [this] { call(wake_circuit_); };
   deps.wake_control = [this] { call(wake_control_); };

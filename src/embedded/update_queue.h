@@ -20,7 +20,7 @@ class UpdateQueue final : public io::Loop, public CircuitReader {
 
   // The functions are called until the next attach(). They are null while no job runs.
   void attach(std::function<void()> wake_circuit, std::function<void()> wake_control);
-  LiveUpdate::Deps with_wakers(LiveUpdate::Deps deps);
+  LiveFill::Deps with_wakers(LiveFill::Deps deps);
   void run(std::shared_ptr<LiveUpdate> update);  // It gives up the previous one. The argument may be null.
   // Returns the update once the loop has left it. REQUIRES: the circuit's thread has ended, but its operators exist.
   std::shared_ptr<LiveUpdate> take();

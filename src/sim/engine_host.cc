@@ -402,7 +402,7 @@ void EngineHost::pause_some_loop(io::SimRandom* random, int64_t for_ns) {
 
 void EngineHost::tear_down() {
   if (updates_) updates_->take();
-  if (update_ != nullptr) update_->feed().leave(false);
+  if (update_ != nullptr) update_->fill().feed().leave(false);
   update_.reset();
   updates_.reset();
   next_.reset();

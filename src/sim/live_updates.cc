@@ -9,9 +9,9 @@ Status EngineHost::open_live_update() {
   const NextLayout& next = next_.value();
   const Incarnation writer(std::exchange(minted_, minted_ + kReaders) + 1);
   const auto attempt = static_cast<uint32_t>(minted_ / kReaders);
-  RS_ASSIGN_OR_RETURN(
-      update, LiveUpdate::open({job_.graph, next.graph, next.origins, next.filled},
-                               updates_->with_wakers({journal_.get(), layout_, attempt, writer, scratch_options()})));
+  const LiveFill::Deps fill = updates_->with_wakers({.writer = writer, .scratch = scratch_options()});
+  RS_ASSIGN_OR_RETURN(update, LiveUpdate::open({job_.graph, next.graph, next.origins, next.filled},
+                                               {journal_.get(), layout_, attempt, fill}));
   update_ = std::move(update);
   return Ok();
 }
@@ -23,7 +23,7 @@ void EngineHost::begin_live_update() {
   if (!next.ok()) return job_failed(next.status());
   next_ = *std::move(next);
   if (const Status opened = open_live_update(); !opened.ok()) return up() ? job_failed(opened) : void();
-  if (update_ != nullptr && !update_->can_run_beside()) update_.reset();
+  if (update_ != nullptr && !update_->fill().can_run_beside()) update_.reset();
   world_.trace.add("live update", update_ != nullptr ? 1 : 0);
   updates_->attach(
       [this] {
@@ -44,7 +44,7 @@ void EngineHost::begin_live_update() {
 
 void EngineHost::follow_live_update() {
   if (!next_ || draining_) return;
-  const StatusOr<bool> is_ready = update_ != nullptr ? update_->is_ready() : true;
+  const StatusOr<bool> is_ready = update_ != nullptr ? update_->fill().is_ready() : true;
   if (!is_ready.ok()) return job_failed(is_ready.status());
   if (!*is_ready) return;
   wants_rescale_ = true;
@@ -68,7 +68,7 @@ KeptLayout EngineHost::stop_tasks() {
       if (kept.operators.contains(id)) kept.operators.at(id).scratch = scratch;
   }
   if (!kept.tasks.contains(views_task(job_.graph).value())) {
-    if (update_ != nullptr) update_->feed().leave(false);
+    if (update_ != nullptr) update_->fill().feed().leave(false);
     update_.reset();
     kept = {};
   }

@@ -31,6 +31,7 @@ constexpr uint32_t kPieceBytes = kMaxPieceBytes + kSmallBytes;
 template <class Fields>
 void fields_of(OpenLog& m, Fields& f) {
   f(m.task);
+  f.tail(m, &OpenLog::skips_records);
 }
 template <class Fields>
 void fields_of(AppendLog& m, Fields& f) {
@@ -63,6 +64,7 @@ void fields_of(Peers& m, Fields& f) {
 template <class Fields>
 void fields_of(LogRecords& m, Fields& f) {
   f(m.task, m.first, m.records, m.last, m.end);
+  f.tail(m, &LogRecords::inherited_files);
 }
 template <class Fields>
 void fields_of(LogDurable& m, Fields& f) {
@@ -104,6 +106,11 @@ template <class Fields>
 void fields_of(SinkTaken& m, Fields& f) {
   f(m.task, m.pieces);
 }
+template <class Fields>
+void fields_of(NextPlan& m, Fields& f) {
+  f(m.spec, m.last);
+}
+inline std::string* payload_of(NextPlan& m) { return &m.bytes; }
 
 namespace {
 std::string write_report(const ProcessReport& report) {
@@ -202,7 +209,8 @@ const std::map<uint16_t, uint32_t>& node_message_bounds() {
                                 kSmallBytes,                    // StopTask
                                 kSmallBytes,                    // DropSink
                                 kSmallBytes,                    // SinkTaken
-                                kSmallBytes};                   // CancelRequest
+                                kSmallBytes,                    // CancelRequest
+                                kPieceBytes};                   // NextPlan
     static_assert(std::size(longest) == std::variant_size_v<NodeMessage>);
     std::map<uint16_t, uint32_t> all;
     for (uint16_t kind = 0; kind < std::size(longest); ++kind) all[frame_type_of(kind)] = longest[kind];

@@ -25,6 +25,7 @@ struct TaskReport {  // first, then once a second and at each change. The node f
 };
 struct OpenLog {
   TaskId task;
+  bool skips_records = false;  // See LogContents.
 };
 struct AppendLog {  // at the position behind the last one
   TaskId task;
@@ -63,7 +64,8 @@ struct LogRecords {  // answers OpenLog in pieces; the log is open behind the la
   uint64_t first = 0;  // position of the first record
   std::vector<std::string> records;
   bool last = false;
-  uint64_t end = 0;  // `last`: position of the newest record, all of them are durable
+  uint64_t end = 0;              // `last`: position of the newest record, all of them are durable
+  uint64_t inherited_files = 0;  // `last`: so many of its files are those of earlier layouts (V11)
 };
 struct LogDurable {
   TaskId task;
@@ -112,9 +114,15 @@ struct CancelRequest {  // From the process: the node stops repeating this Stora
   uint64_t call = 0;
 };
 
+struct NextPlan {  // From the node to the filler of an InPlaceFill: encode_job() of the next layout, in pieces.
+  Uuid spec;
+  bool last = false;
+  std::string bytes;
+};
+
 using NodeMessage = std::variant<TaskReport, OpenLog, AppendLog, TrimLog, OpenSink, AppendSink, StorageRequest, Peers,
                                  LogRecords, LogDurable, SinkOpened, SinkCommitted, StoreFailed, StorageReply, StopTask,
-                                 DropSink, SinkTaken, CancelRequest>;
+                                 DropSink, SinkTaken, CancelRequest, NextPlan>;
 
 StorageRequest storage_request(uint64_t call, storage::Request request);
 StorageReply storage_reply(uint64_t call, StatusOr<storage::Reply> reply);

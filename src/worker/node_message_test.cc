@@ -27,7 +27,8 @@ std::vector<NodeMessage> node_messages() {
           StopTask{},
           DropSink{TaskId(2)},
           SinkTaken{TaskId(2), 9},
-          CancelRequest{9}};
+          CancelRequest{9},
+          NextPlan{random_uuid(1, 2), true, "a plan"}};
 }
 
 TEST(NodeMessage, EachComesBackAsItWasWritten) {

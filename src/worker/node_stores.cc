@@ -55,7 +55,8 @@ class NodeStores::NodeLog final : public Store, public Log {
  public:
   NodeLog(NodeStores* stores, TaskId task, LogContents* contents, std::function<void()> woken)
       : Store(stores, task, Kind::kLog, std::move(woken)), contents_(contents) {
-    if (stores_.first_opening(task, Kind::kLog) == this) say(OpenLog{task});
+    if (contents->skips_records) skipped_bytes_ = std::exchange(stores_.skipped_bytes_, 0);
+    if (stores_.first_opening(task, Kind::kLog) == this) say(OpenLog{task, contents->skips_records});
   }
 
   uint64_t append(std::string record) override {
@@ -76,14 +77,19 @@ class NodeStores::NodeLog final : public Store, public Log {
     RS_CHECK(sizes_.size() <= end_, "each record has a position of its own, from 1");
     const uint64_t first = end_ + 1 - sizes_.size();
     if (before <= first) return;
+    if (before > opened_end_) skipped_bytes_ = inherited_files_ = 0;
     for (uint64_t left = before - first; left > 0; --left) {
       live_bytes_ -= sizes_.front();
       sizes_.pop_front();
     }
     if (!broken(Variant::kTasksKeepNoLog)) say(TrimLog{task_, before});
   }
-  uint64_t live_bytes() override { return live_bytes_; }
-  bool wants_snapshot() override { return false; }  // it holds nobody up
+  uint64_t live_bytes() override { return live_bytes_ + skipped_bytes_; }
+  // Each update in place adds files to the log of the circuit, however little it writes.
+  bool wants_snapshot() override {
+    constexpr uint64_t kMostSmallFiles = 64, kLargeFileBytes = 8U << 20;
+    return inherited_files_ > kMostSmallFiles + live_bytes() / kLargeFileBytes;
+  }
   bool waits() const override { return durable_ < end_; }
 
   void handle(NodeMessage* message) override {
@@ -107,7 +113,8 @@ class NodeStores::NodeLog final : public Store, public Log {
     }
     if (!found->last) return;
     if (!sizes_.empty() && end_ != found->end) return refuse();
-    end_ = durable_ = found->end;
+    end_ = durable_ = opened_end_ = found->end;
+    inherited_files_ = found->inherited_files;
     contents_ = nullptr;
     opened();
     // The readers of one log take turns, because the node's messages name only the task.
@@ -120,7 +127,8 @@ class NodeStores::NodeLog final : public Store, public Log {
 
   LogContents* contents_;  // until it is open
   uint64_t end_ = 0, durable_ = 0, live_bytes_ = 0;
-  std::deque<size_t> sizes_;  // of the records that are not trimmed
+  uint64_t opened_end_ = 0, skipped_bytes_ = 0, inherited_files_ = 0;  // The last two count until that is trimmed.
+  std::deque<size_t> sizes_;                                           // of the records that are not trimmed
 };
 
 class NodeStores::NodeSink final : public Store, public Sink {
@@ -233,6 +241,16 @@ bool NodeStores::open() const {
 
 bool NodeStores::waits() const {
   return std::any_of(stores_.begin(), stores_.end(), [](const auto& entry) { return entry.second->waits(); });
+}
+
+Status NodeStores::failure() const {
+  for (const auto& [key, store] : stores_)
+    if (!store->condition().ok() && !absl::IsUnavailable(store->condition())) return store->condition();
+  return Ok();
+}
+
+uint64_t NodeStores::live_bytes(TaskId task) const {
+  return dynamic_cast<NodeLog&>(*stores_.find({task, Kind::kLog})->second).live_bytes();
 }
 
 bool NodeStores::fenced() const {

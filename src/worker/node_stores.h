@@ -27,6 +27,11 @@ class NodeStores final : public LogStore, public SinkStore {
   bool open() const;                 // all that were opened are
   bool fenced() const;               // a newer incarnation has opened one of them
   bool waits() const;                // for something to be durable
+  Status failure() const;            // It is ok unless one of them has failed for good.
+
+  uint64_t live_bytes(TaskId task) const;  // Of its log, which is open.
+  // The next log that is opened without its records has so many bytes of them.
+  void set_skipped_bytes(uint64_t bytes) { skipped_bytes_ = bytes; }
 
  private:
   class Store;
@@ -36,6 +41,7 @@ class NodeStores final : public LogStore, public SinkStore {
   const std::function<void(NodeMessage)> say_;
   Store* first_opening(TaskId task, Kind kind) const;  // It is null if none of that task is still being opened.
 
+  uint64_t skipped_bytes_ = 0;
   std::multimap<std::pair<TaskId, Kind>, Store*> stores_;  // each takes itself out
 };
 }  // namespace rs

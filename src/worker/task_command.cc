@@ -32,25 +32,28 @@ namespace {
 constexpr size_t kStartPieceBytes = 64u << 10;
 constexpr uint64_t kSharedUnitBytes = 1u << 20;  // Smaller changes of a state are not written to the shared file.
 
-// The node writes it and closes the pipe.
-StatusOr<TaskStart> read_start() {
-  const std::unique_ptr<io::File> in = io::std_in();
+constexpr int64_t kHeirPatienceNs = 10 * kSecond;
+
+StatusOr<TaskStart> read_start(io::File* in, io::Clock* clock, int64_t until_ns) {
   std::string bytes, piece(kStartPieceBytes, '\0');
-  for (;;) {
+  while (clock->now_ns() < until_ns) {
     const StatusOr<io::ReadResult> read = in->read(0, piece);
     if (!read.ok()) return read.status();
-    if (read->kind == io::ReadResult::Kind::kEof) return decode_start(bytes);
-    if (read->kind == io::ReadResult::Kind::kWait) io::nap_ns(kMillisecond);
     bytes.append(piece, 0, read->size);
+    if (read->kind == io::ReadResult::Kind::kEof || is_whole_start(bytes)) return decode_start(bytes);
+    if (read->kind == io::ReadResult::Kind::kWait) io::nap_ns(kMillisecond);
   }
+  return absl::DeadlineExceededError("the node has sent no start");
 }
 
-// The order of the members is that of their ends, backwards: what wakes the loop ends before the runner.
+// One incarnation. The order of the members is that of their ends, backwards: what wakes the loop ends before the
+// runner.
 class TaskCommand final : public io::Loop {
  public:
-  Status run() {
-    StatusOr<TaskStart> start = read_start();
-    if (!start.ok()) return start.status();
+  // *succession is what the previous incarnation in this process has left, and then what this one leaves.
+  Status run(TaskStart* start, io::Directory* directory, std::unique_ptr<Succession>* succession) {
+    std::unique_ptr<Succession> inherited = std::move(*succession);
+    if (inherited != nullptr) threads_->open("free", std::move(inherited->unused), [] {});
     const StatusOr<SubmittedJob> job = decode_job(start->job);
     if (!job.ok()) return job.status();
     if (runs_program(*job, start->process)) {
@@ -72,8 +75,8 @@ class TaskCommand final : public io::Loop {
       return make_error(ErrorId::kNodeListen, "all ports in task-ports are in use on " + start->name);
     if (!listens.ok()) return listens.status();
     start->listen = *listens;
-    TaskProcessDeps deps{clock_.get(),  random_.get(),    network_.get(),       children_.get(),
-                         io::own_pid(), directory_.get(), io::memory_size() / 2};
+    TaskProcessDeps deps{clock_.get(),  random_.get(), network_.get(),       children_.get(),
+                         io::own_pid(), directory,     io::memory_size() / 2};
     deps.external = linked_access(threads_.get(), io::real_credential_sources(), {start->connections, true});
     deps.wake = [this] { runner_->wake(this); };
     deps.create_view_file = [directory = io::folder_of(start->programs) + kViewsFolder + "/" + job->id,
@@ -85,11 +88,12 @@ class TaskCommand final : public io::Loop {
       states_->set(held_bytes - held_bytes % kSharedUnitBytes);
       return share_of_pool(pool, states_->others());
     };
-    StatusOr<std::unique_ptr<TaskProcess>> process = TaskProcess::make(*std::move(start), deps);
+    StatusOr<std::unique_ptr<TaskProcess>> process = TaskProcess::make(std::move(*start), deps, std::move(inherited));
     if (!process.ok()) return process.status();
     process_ = *std::move(process);
     runner_->start(this, "task");
     runner_->join();
+    *succession = process_->release();
     return process_->status();
   }
   io::Wake step() override {
@@ -101,7 +105,6 @@ class TaskCommand final : public io::Loop {
   io::HeapTrimmer heap_;
   std::optional<io::SharedGauges> states_;  // The memory that the states in each task process of the node take.
   std::unique_ptr<io::Children> children_;
-  const std::unique_ptr<io::Directory> directory_ = io::real_directory();
   const std::unique_ptr<io::Clock> clock_ = io::real_clock();
   const std::unique_ptr<io::Random> random_ = io::real_random();
   const std::unique_ptr<io::Runner> runner_ = io::thread_runner(*clock_);
@@ -120,7 +123,18 @@ std::unique_ptr<io::Network> real_tap_network(const SubmittedJob& job, const std
 }
 
 int run_task() {
-  const Status status = TaskCommand().run();
+  const std::unique_ptr<io::File> in = io::std_in();
+  const std::unique_ptr<io::Clock> clock = io::real_clock();
+  const std::unique_ptr<io::Directory> directory = io::real_directory();
+  std::unique_ptr<Succession> succession;
+  StatusOr<TaskStart> start = read_start(in.get(), clock.get(), kNever);
+  Status status = start.status();
+  while (start.ok()) {
+    const bool may_continue = start->may_continue;
+    status = TaskCommand().run(&*start, directory.get(), &succession);
+    if (succession == nullptr || !may_continue) break;
+    start = read_start(in.get(), clock.get(), clock->now_ns() + kHeirPatienceNs);
+  }
   if (status.ok()) return 0;
   // Standard error is the log of the task, which read-only tokens can read.
   std::fputs((without_variable_values(error_words(status)) + "\n").c_str(), stderr);

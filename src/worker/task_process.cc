@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/failpoint.h"
 #include "base/log.h"
 #include "base/time.h"
 #include "base/variants.h"
@@ -23,7 +25,9 @@
 #include "io/path.h"
 #include "lifecycle/fill.h"
 #include "plan/bind/table_watch.h"
+#include "plan/served_script.h"
 #include "worker/channels.h"
+#include "worker/in_place_update.h"
 #include "worker/memory_share.h"
 #include "worker/node_link.h"
 #include "worker/node_storage.h"
@@ -76,6 +80,7 @@ ScratchOptions scratch_options(const SubmittedJob& job, TaskId own, const TaskSt
   options.directory = deps.directory;
   options.path = io::folder_of(start.programs);
   options.create_view_file = deps.create_view_file;
+  if (own == views_task(job.graph)) options.script_description = description_of_script(job.definition.get());
   return options;
 }
 
@@ -88,10 +93,11 @@ io::Wake sooner(const io::Wake& wake, int64_t at_ns) {
 class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
  public:
   Parts(TaskStart start, SubmittedJob job, std::optional<SubmittedJob> next, JobRecord record,
-        const TaskProcessDeps& deps);
+        const TaskProcessDeps& deps, KeptLayout kept, uint64_t kept_log_bytes);
 
   io::Wake step();
   const Status& status() const { return status_; }
+  std::unique_ptr<Succession> release() { return in_place_ && status_.ok() ? in_place_->release() : nullptr; }
 
  private:
   struct Member {
@@ -120,7 +126,10 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   void see(const Peers& peers);
   void see(const JobRecord& record);
   void drain(bool for_good);
-  void start_tasks(const JobRecord& record);
+  void start_tasks(const JobRecord& record, KeptLayout* kept);
+  InPlaceUpdate::Deps deps_of_update(Graph planned);
+  io::Wake step_update();
+  void stop_for_update();
   void start_fill();
   io::Wake step_fill();
   io::Wake step_tasks();
@@ -140,6 +149,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
 
   const TaskStart start_;
   const std::optional<Update> update_;  // If it is set, the process has no tasks, and does the fill instead.
+  std::optional<Graph> planned_;        // Until in_place_ takes it.
   const SubmittedJob job_;
   const TaskProcessDeps deps_;
   const uint32_t layout_;
@@ -155,10 +165,13 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   NodeStorageClient storage_;
   JobConnectors connectors_;
   ShippedPrograms programs_;
-  std::vector<std::unique_ptr<Scratch>> scratches_;
+  std::map<TaskId, std::shared_ptr<Scratch>> scratches_;
   std::deque<CededMemory> ceded_;  // One for each of them, unless the job has --memory.
   int64_t next_share_ns_ = 0;
-  std::vector<Member> members_;  // last: tasks use all the others
+  std::vector<Member> members_;                 // last: tasks use all the others
+  std::optional<InPlaceUpdate> in_place_;       // Only the process of the views has it.
+  std::optional<ProcessReport> stopped_facts_;  // Its last ones, once its tasks have left their states to that.
+  std::optional<FillReport> told_fill_;
   std::optional<Fill> fill_;
   bool has_filled_ = false;
   bool woken_ = false;                       // a task has something to do
@@ -181,9 +194,10 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
 };
 
 TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, std::optional<SubmittedJob> next, JobRecord record,
-                          const TaskProcessDeps& deps)
+                          const TaskProcessDeps& deps, KeptLayout kept, uint64_t kept_log_bytes)
     : start_(std::move(start)),
       update_(next ? std::optional(Update{job.graph, *std::move(next)}) : std::nullopt),
+      planned_(!next && may_fill_in_place(job, start_.process) ? std::optional(job.graph) : std::nullopt),
       job_(ready_to_run(std::move(job), {.clock = deps.clock, .events = this, .storage = &storage_})),
       deps_(deps),
       layout_(record.layout),
@@ -208,8 +222,10 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, std::optional<Submi
                    .events = this,
                    .layout = layout_}),
       programs_(job_, start_, deps.children) {
+  if (planned_) in_place_.emplace(deps_of_update(*std::exchange(planned_, std::nullopt)));
+  stores_.set_skipped_bytes(kept_log_bytes);
   see(record);  // E11: it is no older than this incarnation
-  update_ ? start_fill() : start_tasks(record);
+  update_ ? start_fill() : start_tasks(record, &kept);
   if (pausing_) drain(false);
   if (draining_) drain(true);
   report(deps.clock->now_ns());
@@ -217,12 +233,12 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, std::optional<Submi
 
 void TaskProcess::Parts::start_fill() {
   const SubmittedJob& after = update_.value().after;
-  FillSetup setup{update_->before, after.graph, {}, after.filled, &stores_, kFirstFillLog, start_.incarnation};
-  for (const uint32_t origin : after.origins)
-    setup.origins.push_back(origin == kNewGroup ? std::nullopt : std::optional(origin));
+  FillSetup setup{update_->before,   after.graph, origins_of(after),
+                  after.filled,      &stores_,    first_fill_log(after, update_->before),
+                  start_.incarnation};
   if (deps_.directory != nullptr)
     setup.scratch =
-        scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, TaskId(0), start_, deps_))).get();
+        (scratches_[TaskId(0)] = std::make_shared<Scratch>(scratch_options(job_, TaskId(0), start_, deps_))).get();
   setup.woken = [this] { woken_ = true; };
   setup.warn = [this](const std::string& text) { task_noted(TaskId(0), text); };
   fill_.emplace(std::move(setup));
@@ -235,7 +251,44 @@ io::Wake TaskProcess::Parts::step_fill() {
   return {step.ok() && *step == io::Wake::Kind::kAgain ? *step : io::Wake::Kind::kIdle};
 }
 
-void TaskProcess::Parts::start_tasks(const JobRecord& record) {
+InPlaceUpdate::Deps TaskProcess::Parts::deps_of_update(Graph planned) {
+  return {.before = std::move(planned),
+          .self = start_.incarnation,
+          .stores = &stores_,
+          .clock = deps_.clock,
+          .scratch =
+              [this](const SubmittedJob& next) {
+                ScratchOptions options = scratch_options(next, views_task(next.graph).value(), start_, deps_);
+                options.create_view_file = nullptr;
+                return options;
+              },
+          .woken = [this] { woken_ = true; },
+          .warn = [this](const std::string& text) { task_noted(TaskId(0), text); },
+          .words = [this](const Status& why) { return programs_.redact(error_words(why)).substr(0, kMostRecordText); }};
+}
+
+io::Wake TaskProcess::Parts::step_update() {
+  const std::optional<Epoch> last = in_place_->drained_epoch();
+  if (last && member(views_task(job_.graph).value()).task->counters().settled.get() >= last->value) stop_for_update();
+  return ended_ ? io::Wake() : in_place_->step();
+}
+
+// If the circuit cannot leave its states, the process ends, and the update goes on without it.
+void TaskProcess::Parts::stop_for_update() {
+  const int64_t now_ns = deps_.clock->now_ns();
+  stopped_facts_ = facts(ProcessReport::State::kRunning, now_ns);
+  tell(Stop{});
+  step_tasks();
+  const TaskId circuit = views_task(job_.graph).value();
+  KeptLayout kept;
+  if (!ended_) member(circuit).task->release_states(&kept);
+  for (auto& [id, each] : kept.operators) each.scratch = scratches_[id];
+  const bool is_kept = kept.tasks.contains(circuit) && kept.tasks.at(circuit).inbox.last == in_place_->drained_epoch();
+  in_place_->finish(std::move(kept));  // The fill refers to those states in any case.
+  if (!is_kept) end(Ok(), now_ns);
+}
+
+void TaskProcess::Parts::start_tasks(const JobRecord& record, KeptLayout* kept) {
   const TaskProcessDeps& deps = deps_;
   TaskWorld world{.clock = deps.clock,
                   .directory = nullptr,
@@ -249,6 +302,7 @@ void TaskProcess::Parts::start_tasks(const JobRecord& record) {
                   .retry = {record.retry_for_ms, record.endless},
                   .autoscales = scales_,
                   .rests = job_.rests};
+  if (in_place_) world.circuit_reader = &*in_place_;
   for (const InputReplicas& replicas : job_.replicas)
     for (const uint32_t file : replicas.files) replicas_[file] = &replicas;
   if (!replicas_.empty()) world.stores_file = std::bind_front(&Parts::stores_file, this);
@@ -260,7 +314,7 @@ void TaskProcess::Parts::start_tasks(const JobRecord& record) {
     RS_CHECK(ended_ || incarnations_[task.value] == start_.incarnation, "its tasks know themselves (E11)");
     MemberWorld& own = world.members[task];
     if (deps.directory != nullptr)
-      own.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, task, start_, deps))).get();
+      own.scratch = (scratches_[task] = kept->scratch_for(task, scratch_options(job_, task, start_, deps))).get();
     if (deps.share_memory && own.scratch != nullptr && own.scratch->has_default_limit())
       ceded_.emplace_back(own.scratch);
     has_view_sink_ |= is_view_sink(job_.graph.tasks[task.value]);
@@ -273,6 +327,7 @@ void TaskProcess::Parts::start_tasks(const JobRecord& record) {
     world.scratch = world.members.at(task).scratch;
     world.former = world.members.at(task).former;
     members_.push_back({make_task(job_.graph, task, start_.incarnation, world, woken)});
+    members_.back().task->take_states(kept);
   }
 }
 
@@ -284,6 +339,7 @@ TaskProcess::Parts::Member& TaskProcess::Parts::member(TaskId task) {
 }
 
 Chain* TaskProcess::Parts::find_chain(TaskId task, size_t input) const {
+  if (stopped_facts_) return nullptr;
   const bool is_input = task.value < job_.graph.sources.size() && input < job_.graph.input_slots.size();
   for (const Member& member : members_)
     if (task.value < job_.graph.tasks.size() && member.task->id() == running_task(job_.graph, task))
@@ -373,6 +429,8 @@ io::Wake TaskProcess::Parts::step() {
   for (NodeMessage& message : said) take(std::move(message));
   share_memory(now_ns);
   io::Wake wake = ended_ ? io::Wake{} : fill_ ? step_fill() : step_tasks();
+  if (const io::Wake own = in_place_ && !ended_ ? step_update() : io::Wake(); own.kind != io::Wake::Kind::kIdle)
+    wake = own.kind == io::Wake::Kind::kAt ? sooner(wake, own.at_ns) : own;
   taps_.flush();
   const int64_t next_ns = std::min({storage_.step(), node_.step(now_ns), channels_.step()});
   if (!node_.status().ok() && !ended_) {
@@ -390,7 +448,7 @@ void TaskProcess::Parts::share_memory(int64_t now_ns) {
   if (!deps_.share_memory || now_ns < next_share_ns_) return;
   next_share_ns_ = now_ns + kShareMemoryNs;
   uint64_t held = 0;
-  for (const std::unique_ptr<Scratch>& scratch : scratches_) held += scratch->held_bytes();
+  for (const auto& [task, scratch] : scratches_) held += scratch != nullptr ? scratch->held_bytes() : 0;
   for (const CededMemory& ceded : ceded_) {
     RS_CHECK(ceded.bytes() <= held, "what is ceded counts as held");
     held -= ceded.bytes();
@@ -419,6 +477,7 @@ void TaskProcess::Parts::take(NodeMessage message) {
   if (ended_) return;
   if (const auto* peers = std::get_if<Peers>(&message)) return see(*peers);
   if (auto* reply = std::get_if<StorageReply>(&message)) return storage_.take(std::move(*reply));
+  if (const auto* plan = std::get_if<NextPlan>(&message)) return in_place_ ? in_place_->take(*plan) : void();
   answered_ns_ = deps_.clock->now_ns();
   if (std::holds_alternative<StopTask>(message)) return end(Ok(), deps_.clock->now_ns());
   stores_.handle(std::move(message));
@@ -452,7 +511,8 @@ void TaskProcess::Parts::see(const JobRecord& record) {
       tell(PeerIs{task, incarnation});
     }
   }
-  is_changing_ = is_changing(record);
+  if (in_place_ && !in_place_->see(record)) return end(Ok(), deps_.clock->now_ns());
+  is_changing_ = record.loads_from != Uuid() || (record.next && !fills_beside(record));
   scales_ = record.scaling.has_value();
   if (pauses(record) && !std::exchange(pausing_, true)) drain(false);
   if (record.state == JobState::kDraining && !std::exchange(draining_, true)) drain(true);
@@ -472,7 +532,10 @@ void TaskProcess::Parts::report(int64_t now_ns) {
   };
   using State = ProcessReport::State;
   const bool has_finished = fill_ ? has_filled_ : all(&Member::finished) && (!has_view_sink_ || draining_);
-  const State state = has_finished ? State::kFinished : !stores_.open() ? State::kStarting : State::kRunning;
+  const bool opens_own_logs = !stores_.open() && !(in_place_ && in_place_->is_active() && told_ == State::kRunning);
+  const State state = has_finished ? State::kFinished : opens_own_logs ? State::kStarting : State::kRunning;
+  const std::optional<FillReport> fill = in_place_ ? in_place_->report() : std::nullopt;
+  if (std::exchange(told_fill_, fill) != fill) told_ns_ = 0;
   const bool due = now_ns >= next_report_ns();
   const bool advanced = is_changing_ && committed() > told_epoch_;
   if (state == told_ && !due && !advanced) return;
@@ -510,8 +573,10 @@ Epoch TaskProcess::Parts::committed() const {
 }
 
 ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_ns) const {
-  ProcessReport report = self_;
+  ProcessReport report = stopped_facts_.value_or(self_);
   report.state = state;
+  report.fill = told_fill_;
+  if (stopped_facts_) return report;
   report.epoch = committed();
   report.stopped_behind = stopped_behind_;
   report.failure = waits_for_;
@@ -569,8 +634,10 @@ TaskProcess::TaskProcess(std::unique_ptr<Parts> parts) : parts_(std::move(parts)
 TaskProcess::~TaskProcess() = default;
 io::Wake TaskProcess::step() { return parts_->step(); }
 const Status& TaskProcess::status() const { return parts_->status(); }
+std::unique_ptr<Succession> TaskProcess::release() { return parts_->release(); }
 
-StatusOr<std::unique_ptr<TaskProcess>> TaskProcess::make(TaskStart start, const TaskProcessDeps& deps) {
+StatusOr<std::unique_ptr<TaskProcess>> TaskProcess::make(TaskStart start, const TaskProcessDeps& deps,
+                                                         std::unique_ptr<Succession> succession) {
   StatusOr<SubmittedJob> job = decode_job(start.job);
   if (!job.ok()) return job.status();
   StatusOr<JobRecord> record = decode_record(start.record);
@@ -588,7 +655,13 @@ StatusOr<std::unique_ptr<TaskProcess>> TaskProcess::make(TaskStart start, const 
     next = std::move(decoded);
   }
   start.job.clear();  // it may be large
-  return std::unique_ptr<TaskProcess>(new TaskProcess(
-      std::make_unique<Parts>(std::move(start), *std::move(job), std::move(next), *std::move(record), deps)));
+  // V11: any other incarnation may have had a predecessor in this layout, which has gone beyond those states.
+  const bool is_heir = succession != nullptr && record->heir == start.incarnation && record->spec == succession->spec &&
+                       record->begins_behind == succession->last;
+  if (is_heir) failpoint("update.inherited");
+  if (!is_heir) succession = std::make_unique<Succession>();
+  return std::unique_ptr<TaskProcess>(
+      new TaskProcess(std::make_unique<Parts>(std::move(start), *std::move(job), std::move(next), *std::move(record),
+                                              deps, std::move(succession->kept), succession->log_bytes)));
 }
 }  // namespace rs

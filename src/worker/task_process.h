@@ -17,6 +17,7 @@
 #include "io/network.h"
 #include "io/runner.h"
 #include "io/sorted_file.h"
+#include "worker/succession.h"
 
 namespace rs {
 constexpr char kViewsFolder[] =
@@ -43,7 +44,11 @@ struct TaskStart {     // what the node writes to the stdin of the process, whic
   uint32_t node_level = 0;
   std::string connections = {};  // The node's setting: the path of its connections file, or empty for the default.
   std::string next_job = {};     // The plan of the update, if the process does its fill (JobRecord::fills_behind).
+  // The node then leaves the stdin of the process open, because it may write the start of an heir there too (V11).
+  bool may_continue = false;
 };
+bool may_fill_in_place(const SubmittedJob& job, ProcessId process);
+bool is_whole_start(std::string_view bytes);  // It is true only with `may_continue`. Other starts end with their stdin.
 std::string encode_start(const TaskStart& start);
 StatusOr<TaskStart> decode_start(std::string_view bytes);
 
@@ -67,12 +72,15 @@ struct TaskProcessDeps {  // borrowed
 class TaskProcess final : public io::Loop {
  public:
   // kStateDamaged: `start` can't be read, or names no process of the job.
-  static StatusOr<std::unique_ptr<TaskProcess>> make(TaskStart start, const TaskProcessDeps& deps);
+  // It uses the succession only if the record names this incarnation as its heir.
+  static StatusOr<std::unique_ptr<TaskProcess>> make(TaskStart start, const TaskProcessDeps& deps,
+                                                     std::unique_ptr<Succession> succession = nullptr);
   ~TaskProcess() override;
   // kDone: it has ended. status() says why; it is OK when nothing failed: the job has ended, a newer incarnation has
   // taken over, the node is gone.
   io::Wake step() override;
   const Status& status() const;
+  std::unique_ptr<Succession> release();  // REQUIRES: it has ended. The result is null unless it has written a fill.
 
  private:
   class Parts;

@@ -1,4 +1,5 @@
 // What a process is started with, as bytes, and the network that follows from it.
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,7 +18,9 @@ constexpr size_t kMostConnections = 4096, kMostStrangers = 1024;  // each task m
 constexpr int64_t kSilenceNs = 3'000'000'000, kRestNs = 10 * kSilenceNs;
 constexpr uint64_t kFrameRoomBytes = 8u << 20;  // for the headers of small chunks, which credit does not count
 
-constexpr char kFillMark = '\0';  // Otherwise the first byte belongs to the size of the job, which is not empty.
+constexpr char kFillMark = '\0';   // Otherwise the first byte belongs to the size of the job, which is not empty.
+constexpr char kFrameMark = '\1';  // The size of the rest follows, in 8 bytes. No job has only one byte.
+constexpr size_t kFrameBytes = 1 + sizeof(uint64_t);
 
 struct StartBytes {
   TaskStart start;
@@ -35,10 +38,30 @@ void fields_of(StartBytes& bytes, Fields& f) {
 std::string encode_start(const TaskStart& start) {
   RS_CHECK(!start.record.empty() && start.incarnation.value > 0, "a process gets the record that assigned it (E11)");
   const std::string fields = write_fields(StartBytes{start, start.node.text(), start.listen.text()});
+  if (start.may_continue) {
+    std::string framed(1, kFrameMark);
+    put_fixed<uint64_t>(&framed, fields.size());
+    return framed + fields;
+  }
   return start.next_job.empty() ? fields : kFillMark + write_fields(std::vector{fields, start.next_job});
 }
 
+bool may_fill_in_place(const SubmittedJob& job, ProcessId process) {
+  const std::optional<TaskId> views = views_task(job.graph);
+  return job.graph.isolates_failures && views && std::ranges::contains(job.processes.at(process.value), *views);
+}
+
+bool is_whole_start(std::string_view bytes) {
+  return bytes.starts_with(kFrameMark) && bytes.size() >= kFrameBytes &&
+         bytes.size() - kFrameBytes == ByteReader(bytes.substr(1)).fixed<uint64_t>();
+}
+
 StatusOr<TaskStart> decode_start(std::string_view bytes) {
+  if (is_whole_start(bytes)) {
+    RS_ASSIGN_OR_RETURN(start, decode_start(bytes.substr(kFrameBytes)));
+    start.may_continue = true;
+    return std::move(start);
+  }
   if (std::vector<std::string> parts;
       bytes.starts_with(kFillMark) && read_fields(bytes.substr(1), &parts) && parts.size() == 2) {
     RS_ASSIGN_OR_RETURN(start, decode_start(parts[0]));

@@ -2,8 +2,7 @@
 
 #include <algorithm>
 #include <array>
-#include <memory>
-#include <set>
+#include <functional>
 #include <utility>
 
 #include "base/check.h"
@@ -66,34 +65,14 @@ sql::InspectSource with_footer_totals(sql::InspectSource inspect) {
   };
 }
 
-// Returns the table that a state has recorded for the live source of `job`, if that is on a server.
-std::optional<SourceTable> table_in_record(const StateJob& record, const JobSpec& job) {
-  const SourceSpec& source = job.source;
-  const StatusOr<JobSpec> earlier = definition_in(record);
-  if (!earlier.ok() || job.inputs() != 1 || !source.is_external() || !source.unbounded()) return std::nullopt;
-  for (size_t input = 0; input < earlier->inputs() && input <= record.joined.size(); ++input) {
-    if (one_line({.source = earlier->source_of(input)}) != one_line({.source = source})) continue;
-    const StateInput recorded = record.copy_of_input(input);
-    StatusOr<SourceTable> table = recorded_table(source.format, recorded.table, recorded.files.size());
-    if (table.ok()) return *std::move(table);
-  }
-  return std::nullopt;
-}
-
-// A script can be changed while the server of one of its tables is away. That table then has the columns with which
-// the job began to read it.
-sql::InspectSource with_recorded_tables(sql::InspectSource inspect, std::string state, io::Directory* files) {
-  const auto away = std::make_shared<std::set<std::string>>();  // Each server is waited for only once.
-  return [inspect = std::move(inspect), state = std::move(state), files, away](JobSpec* job) {
-    const std::string source = one_line({.source = job->source});
-    StatusOr<sql::SourceSize> size = away->contains(source) ? make_error(ErrorId::kServerAway, source) : inspect(job);
-    if (error_id(size.status()) != ErrorId::kServerAway) return size;
-    const std::optional<StateJob> record = read_job_record(state, files).value_or(std::nullopt);
-    job->source.table = record ? table_in_record(*record, *job) : std::nullopt;
-    if (!job->source.table) return size;
-    away->insert(source);
-    return StatusOr<sql::SourceSize>(sql::SourceSize());
-  };
+std::optional<SourceTable> table_in_state(const std::string& state, io::Directory* files, const SourceSpec& source) {
+  const std::optional<StateJob> record = read_job_record(state, files).value_or(std::nullopt);
+  const StatusOr<JobSpec> earlier = record ? definition_in(*record) : absl::NotFoundError(state);
+  const std::optional<size_t> input = earlier.ok() ? input_of_source(*earlier, source) : std::nullopt;
+  if (!input || *input > record->joined.size()) return std::nullopt;
+  const StateInput recorded = record->copy_of_input(*input);
+  StatusOr<SourceTable> table = recorded_table(source.format, recorded.table, recorded.files.size());
+  return table.ok() ? std::optional(*std::move(table)) : std::nullopt;
 }
 
 // On a terminal, the prompt chooses its own kind of table unless an option asks for other output.
@@ -156,7 +135,8 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     const bool may_be_updated = run.state || !options.save.empty() || query.serves_views;
     if (!may_be_updated && !to_run.is_for_spark) sources = with_footer_totals(std::move(sources));
     if (query.serves_views && to_run.earlier_job && run.state)
-      sources = with_recorded_tables(std::move(sources), *run.state, backend.directory);
+      sources =
+          with_recorded_tables(std::move(sources), std::bind_front(table_in_state, *run.state, backend.directory));
     RS_ASSIGN_OR_RETURN(compiled, compile_query(to_run, sources, backend.directory));
     to->compiled = std::move(compiled);
   }

@@ -110,8 +110,12 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
     return storage_calls(client)(request);
   };
   to_compile.allow_running([call] { return call; }, console, client->backend());
-  RS_ASSIGN_OR_RETURN(compiled,
-                      compile_query(to_compile, sources_of_submit(console, client), client->backend().directory));
+  sql::InspectSource sources = sources_of_submit(console, client);
+  if (query.serves_views && plan && plan->definition)
+    sources = with_recorded_tables(std::move(sources), [&earlier = *plan->definition](const SourceSpec& source) {
+      return input_of_source(earlier, source).and_then([&](size_t input) { return earlier.source_of(input).table; });
+    });
+  RS_ASSIGN_OR_RETURN(compiled, compile_query(to_compile, sources, client->backend().directory));
   // While an update is pending, the node also accepts the job that it leads to.
   const bool must_match = !may_change && !known.empty() && !compiled.explains && !flag_in(job, "changing");
   const auto is_compiled_job = [line = as_utf8(compiled.line())](const NamedQuery& entry) {

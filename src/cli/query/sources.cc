@@ -1,6 +1,8 @@
 #include "cli/query/sources.h"
 
 #include <algorithm>
+#include <memory>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -10,6 +12,7 @@
 #include "embedded/external_ends.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/schema_files.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {
@@ -88,5 +91,26 @@ StatusOr<InputSize> inspect_through_node(size_t input, ApiClient* client, JobSpe
     source.table = std::move(sampled.source.table);
   }
   return size_in_cluster(source, storage_calls(client));
+}
+
+sql::InspectSource with_recorded_tables(sql::InspectSource inspect, FindTable recorded) {
+  const auto away = std::make_shared<std::set<std::string>>();  // Each server is waited for only once.
+  return [inspect = std::move(inspect), recorded = std::move(recorded), away](JobSpec* job) {
+    const std::string source = one_line({.source = job->source});
+    StatusOr<sql::SourceSize> size = away->contains(source) ? make_error(ErrorId::kServerAway, source) : inspect(job);
+    const bool is_followed = job->inputs() == 1 && job->source.is_external() && job->source.unbounded();
+    if (error_id(size.status()) != ErrorId::kServerAway || !is_followed) return size;
+    job->source.table = recorded(job->source);
+    if (!job->source.table) return size;
+    away->insert(source);
+    return StatusOr<sql::SourceSize>(sql::SourceSize());
+  };
+}
+
+std::optional<size_t> input_of_source(const JobSpec& job, const SourceSpec& source) {
+  const std::string line = one_line({.source = source});
+  for (size_t input = 0; input < job.inputs(); ++input)
+    if (one_line({.source = job.source_of(input)}) == line) return input;
+  return std::nullopt;
 }
 }  // namespace rs

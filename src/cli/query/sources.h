@@ -1,6 +1,9 @@
 // How the compiler of SQL sees the sources of a query under each command. Console, backend and client outlive the
 // results.
 #pragma once
+#include <functional>
+#include <optional>
+
 #include "cli/client/api_client.h"
 #include "cli/client/backend.h"
 #include "cli/console.h"
@@ -21,4 +24,10 @@ sql::InspectSource sources_of_run(InspectionDeps deps, SourceReach reach, const 
 // A node samples what lies in other systems, because it has the connections. `client` has chosen its node.
 sql::InspectSource sources_of_submit(const Console& console, ApiClient* client);
 StatusOr<InputSize> inspect_through_node(size_t input, ApiClient* client, JobSpec* job);
+
+// A script can be changed while the server of one of its live tables is away. That table then has the columns with
+// which the job reads it, if `recorded` finds them.
+using FindTable = std::function<std::optional<SourceTable>(const SourceSpec&)>;
+sql::InspectSource with_recorded_tables(sql::InspectSource inspect, FindTable recorded);
+std::optional<size_t> input_of_source(const JobSpec& job, const SourceSpec& source);
 }  // namespace rs

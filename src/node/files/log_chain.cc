@@ -112,21 +112,53 @@ void LogChain::open_root(std::function<void()> then) {
   root_ = writer_of(options_.name, derived_uuid(options_.name));
   root_->open([this, then = std::move(then)](const StatusOr<hydfs::Opened>& opened) {
     if (!opened.ok()) return;
+    is_new_ = opened->note.empty();
     if (!decode(opened->note)) return fail(damaged(options_.name, "its list of files is malformed"));
     then();
   });
 }
 
-void LogChain::begin() {
-  open_root([this] { open_last(); });
+void LogChain::begin(std::function<void(TakeExtents)> inherit) {
+  open_root([this, inherit = std::move(inherit)] {
+    inherit&& is_new_ ? inherit(std::bind_front(&LogChain::take_over, this)) : open_last();
+  });
+}
+
+// A file has no positions in it, so it can follow any other. The note comes before the first record of this log.
+void LogChain::take_over(const std::vector<LogExtent>& logs) {
+  segments_.clear();
+  needed_ = logs.at(0).needed;
+  uint64_t next = logs[0].files.at(0).first;
+  for (const LogExtent& log : logs) {
+    for (size_t i = 0; i < log.files.size(); ++i) {
+      const LogFile& file = log.files[i];
+      const uint64_t records = (i + 1 < log.files.size() ? log.files[i + 1].first : log.end) - file.first;
+      adopted_[file.id] = file.name;
+      records > 0 ? segments_.push_back({file.id, next}) : void(doomed_.insert(file.id));
+      next += records;
+    }
+  }
+  segments_.push_back({first_file(), next});
+  save([this] { open_last(); });
+}
+
+std::vector<LogFile> LogChain::files() const {
+  std::vector<LogFile> files;
+  files.reserve(segments_.size());
+  for (const Segment& segment : segments_) files.push_back({name_of(segment.file), segment.file, segment.first});
+  return files;
 }
 
 void LogChain::list(std::function<void(std::vector<LogFile>, uint64_t)> done) {
+  open_root([this, done = std::move(done)] { done(files(), needed_); });
+}
+
+void LogChain::seal(std::function<void(LogExtent)> done) {
   open_root([this, done = std::move(done)] {
-    std::vector<LogFile> files;
-    files.reserve(segments_.size());
-    for (const Segment& segment : segments_) files.push_back({name_of(segment.file), segment.file, segment.first});
-    done(std::move(files), needed_);
+    last_ = writer_of(name_of(segments_.back().file), segments_.back().file);
+    last_->open([this, done](const StatusOr<hydfs::Opened>& opened) {
+      if (opened.ok()) done({files(), needed_, segments_.back().first + opened->last.value});
+    });
   });
 }
 
@@ -169,8 +201,8 @@ void LogChain::open_last() {
     if (!opened.ok()) return;
     last_records_ = opened->last.value;
     bytes_ = 0;
-    if (!read_)
-      return read(segments_.size() == 1 && last_records_ == 0 ? 1 : 0);  // of nothing there is nothing to read
+    const bool is_empty = segments_.size() == 1 && last_records_ == 0;
+    if (!read_) return read(is_empty || options_.skips_records ? segments_.size() : 0);
     ready_ = true;
   });
 }
@@ -206,13 +238,13 @@ void LogChain::make_and_remove(const Uuid& file, std::function<void()> done) {
 }
 
 // The root goes last, for it names the others. Its id is never used again, so nobody makes the log anew.
-void LogChain::remove(std::function<void()> done) {
+void LogChain::remove(std::function<void()> done, bool taken_over) {
   const Uuid root = derived_uuid(options_.name);
   const auto remove_root = [this, root, done = std::move(done)] { remove_file(options_.name, root, done); };
   root_ = writer_of(options_.name, root);
-  root_->open([this, remove_root](const StatusOr<hydfs::Opened>& opened) {
+  root_->open([this, remove_root, taken_over](const StatusOr<hydfs::Opened>& opened) {
     if (!opened.ok()) return;
-    if (!decode(opened->note)) segments_.clear();
+    if (!decode(opened->note) || taken_over) segments_.clear();
     for (const Segment& segment : segments_) doomed_.insert(segment.file);
     if (doomed_.empty()) return remove_root();
     const auto left = std::make_shared<size_t>(doomed_.size());  // shared by the callbacks

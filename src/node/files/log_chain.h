@@ -22,6 +22,7 @@ struct LogChainOptions {
   Incarnation writer;
   uint64_t segment_bytes = uint64_t{16} << 20;  // a file that has so many gets a successor
   uint64_t segment_records = 4096;  // Likewise: each record costs every replica memory until its file is deleted.
+  bool skips_records = false;       // LogEvents::opened gets none of them.
 };
 
 struct LogEvents {                                        // what a log tells its owner, who must not end it meanwhile
@@ -39,11 +40,21 @@ struct LogFile {
   uint64_t first = 1;  // The position of its first record.
 };
 
+struct LogExtent {
+  std::vector<LogFile> files;
+  uint64_t needed = 1, end = 1;  // The position of the first record that is not trimmed, and that after the last one.
+};
+
 class LogChain {
  public:
   LogChain(const Deps& deps, LogChainOptions options, LogEvents events);
-  void begin();                             // fences, reads
-  void remove(std::function<void()> done);  // instead of begin(): fences, and deletes the log for good
+  using TakeExtents = std::function<void(const std::vector<LogExtent>&)>;
+  // Fences and reads. If the log is new and `inherit` is set, it first takes over the files of the logs that this
+  // finds, and so has all their records, in order (V11). All but the first of those logs must be untrimmed.
+  void begin(std::function<void(TakeExtents)> inherit = nullptr);
+  void seal(std::function<void(LogExtent)> done);  // Instead of begin(): fences, and tells what the log has for good.
+  // Instead of begin(): fences, and deletes the log for good, except for the files that another has `taken_over`.
+  void remove(std::function<void()> done, bool taken_over = false);
   // Instead of begin(): tells the files and the first position that is needed. If the options name the task's present
   // incarnation, this fences nobody.
   void list(std::function<void(std::vector<LogFile>, uint64_t needed)> done);
@@ -52,6 +63,7 @@ class LogChain {
   void adopt(std::vector<LogFile> files, uint64_t end, std::function<void()> done);
   void append(std::string record);  // at the position behind the last one; also before it is open
   void trim(uint64_t before);
+  size_t adopted_files() const { return adopted_.size(); }
   void read_on();  // Does nothing unless reading has paused.
 
  private:
@@ -62,6 +74,8 @@ class LogChain {
   std::unique_ptr<hydfs::Writer> writer_of(const std::string& name, const Uuid& file);
   std::string name_of(const Uuid& file) const;
   void open_root(std::function<void()> then);
+  std::vector<LogFile> files() const;
+  void take_over(const std::vector<LogExtent>& logs);
   Uuid first_file() const;
   Uuid next_file() const;
   std::string encode() const;
@@ -82,7 +96,7 @@ class LogChain {
   const Deps& deps_;
   const LogChainOptions options_;
   const LogEvents events_;
-  bool failed_ = false;
+  bool failed_ = false, is_new_ = false;  // A new log has no note in its root.
   Calls calls_;
   std::vector<Segment> segments_;        // the last one is written to
   std::set<Uuid> doomed_;                // trimmed: to be deleted

@@ -1,5 +1,6 @@
 #include "node/jobs/job_cleanup.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 #include <vector>
@@ -123,7 +124,10 @@ class JobCleanup::Removal {
   // The sources keep their logs. Sinks share one output, or have one each.
   void remove_former(const SubmittedJob& job) {
     for (const FormerTask& task : former_tasks(job)) {
-      remove_log(job, task.id);
+      // V11: a job that goes on has those files in the log of its circuit.
+      remove_log(job, task.id,
+                 work_ == Work::kFormerLayout && record_.heir.value != 0 &&
+                     std::ranges::contains(continued_logs(job), task.id));
       const auto removed = std::ranges::find(job.removed_sinks, task.group, &RemovedSink::group);
       if (removed != job.removed_sinks.end()) close_removed(job, *removed, task.id);
       if (task.sink == nullptr || keeps_backlog(*task.sink)) continue;  // The writer of a backlog goes on.
@@ -151,7 +155,7 @@ class JobCleanup::Removal {
   }
 
   // A log that can't be made anew is gone: an earlier leader has begun this.
-  void remove_log(const SubmittedJob& job, TaskId task) {
+  void remove_log(const SubmittedJob& job, TaskId task, bool is_taken_over = false) {
     ++left_;
     files::LogEvents events{[](const LogContents&, uint64_t) {}, [](uint64_t) {},
                             [this](const Status& why) {
@@ -164,7 +168,7 @@ class JobCleanup::Removal {
         files_,
         files::LogChainOptions{log_name(job, record_.layout, task), is_former(job, task) ? kReaderOfFormer : last_},
         std::move(events)));
-    logs_.back()->remove([this] { one_less(); });
+    logs_.back()->remove([this] { one_less(); }, is_taken_over);
   }
 
   bool keeps_tokens() const { return work_ == Work::kFence && !broken(Variant::kStopForgetsTokens); }

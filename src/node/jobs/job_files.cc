@@ -52,6 +52,7 @@ JobFiles::Found JobFiles::find(const JobRecord& record, ProcessId process) {
   if (entry.spec != record.spec) read_plan(record, &entry);
   const bool fills = record.fills_behind && process.value == 0;
   if (fills && entry.next_spec != record.next.value().spec) read_next_plan(record, &entry);
+  if (fills) entry.trouble.Update(entry.next_trouble);
   entry.failed |= !entry.trouble.ok();
   if (fills)
     return {.trouble = entry.trouble, .job = entry.next_job.empty() ? nullptr : entry.job, .next_job = entry.next_job};
@@ -65,6 +66,13 @@ JobFiles::Found JobFiles::find(const JobRecord& record, ProcessId process) {
   entry.failed |= !directory.status().ok();
   if (!directory.ready()) return {.trouble = directory.status(), .waits_for = directory.waits_for()};
   return {.job = entry.job, .directory = directory.root(), .environment = directory.environment()};
+}
+
+std::optional<std::string_view> JobFiles::find_next(const JobRecord& record) {
+  Entry& entry = jobs_[record.id];
+  if (entry.next_spec != record.next.value().spec) read_next_plan(record, &entry);
+  if (entry.next_job.empty() && entry.next_trouble.ok()) return std::nullopt;
+  return entry.next_job;
 }
 
 // A rescale keeps the directory. After a change of files, tasks of the old plan keep theirs until they exit.
@@ -90,8 +98,9 @@ void JobFiles::read_plan(const JobRecord& record, Entry* entry) {
 void JobFiles::read_next_plan(const JobRecord& record, Entry* entry) const {
   entry->next_spec = record.next.value().spec;
   entry->next_job.clear();
+  entry->next_trouble = Ok();
   const auto read = [entry](StatusOr<std::string> bytes) {
-    entry->trouble.Update(bytes.status());
+    entry->next_trouble = bytes.status();
     entry->next_job = std::move(bytes).value_or("");
   };
   entry->reading_next = std::make_unique<WholeFile>(

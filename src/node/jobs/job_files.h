@@ -68,6 +68,8 @@ class JobFiles {
   };
   // Finds the plan that `record` names. Deps::files.news() or step() tells when to ask again.
   Found find(const JobRecord& record, ProcessId process);
+  // Returns that of its next layout, encoded, once it has been read. It is empty if the file is unreadable.
+  std::optional<std::string_view> find_next(const JobRecord& record);
 
   // Forgets jobs that have ended, and removes the directories that no task uses. Returns when it is due again.
   int64_t step(const KnownJobs& jobs, const JobChildren& children);
@@ -77,6 +79,7 @@ class JobFiles {
     Uuid spec, next_spec;
     std::unique_ptr<WholeFile> reading, reading_next;
     std::string next_job;  // It is read only for a fill.
+    Status next_trouble;
     std::shared_ptr<const SubmittedJob> job;
     Status trouble;           // Of reading the plan.
     std::string fingerprint;  // Of the plan that the directory was made for.

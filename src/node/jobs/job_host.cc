@@ -485,8 +485,7 @@ io::Endpoint JobHost::socket(const std::string& name) const {
 
 void JobHost::hear_processes(int64_t now_ns) {
   for (ProcessReport& said : task_links_.step()) {
-    const ProcessOrder order{said.job, said.process, said.incarnation};
-    said.log = children_.hear(order, said.pid);
+    said.log = children_.hear(said);
     worker_.hear(now_ns, std::move(said));
     processes_ns_ = 0;
   }
@@ -499,23 +498,22 @@ void JobHost::run_processes(int64_t now_ns) {
   const bool looks = now_ns >= look_at_children_ns_;
   if (looks) look_at_children_ns_ = now_ns + kSecond;
   for (const JobChildren::Ended& ended : looks ? children_.step() : std::vector<JobChildren::Ended>()) {
-    deps_.directory.remove(socket(absl::StrCat(ended.order.job, ".", ended.order.incarnation.value)).host)
-        .IgnoreError();
-    worker_.exited(ended.order, ended.end);
+    note_end(ended.order, ended.end);
   }
   WorkerOrders orders = worker_.step(now_ns, known_, owns_tasks());
   starting_.insert(starting_.end(), orders.start.begin(), orders.start.end());
   for (const ProcessOrder& order : orders.kill) {
     const bool waits = std::erase(starting_, order) > 0;
     if (waits) worker_.exited(order, {"it was not started", false});
-    children_.kill(order);
+    if (!keep_for_heir(order)) children_.kill(order);
   }
   const int64_t files_ns = files_.step(known_, children_);
   std::erase_if(starting_, [this](const ProcessOrder& order) { return start(order); });
   if (orders.report) report(now_ns);
+  const bool reads_plan = send_next_plans();
   // Nothing wakes the loop for a child that reads its start or exits, but it has no connection at these times.
   const bool polls = children_.size() != task_links_.connected();
-  processes_ns_ = std::min({files_ns, orders.next_ns, polls ? now_ns + kChildPollNs : kNever});
+  processes_ns_ = std::min({files_ns, orders.next_ns, polls || reads_plan ? now_ns + kChildPollNs : kNever});
 }
 
 // Returns false if the start must wait: what it needs is being fetched, the disk has no room for its log, socket and
@@ -586,7 +584,8 @@ Status JobHost::spawn(const ProcessOrder& order, const JobFiles::Found& found, c
                         .environment = found.environment,
                         .node_level = kReleaseLevel,
                         .connections = options_.connections,
-                        .next_job = found.next_job};
+                        .next_job = found.next_job,
+                        .may_continue = found.next_job.empty() && may_fill_in_place(*job, order.process)};
   if (order.process.value == 0) snapshots_.add(*job, deps_.clock.wall_ns());
   log_event(LogLevel::kInfo, "task starts",
             {{"job", order.job}, {"task", task}, {"incarnation", order.incarnation.value}});

@@ -147,6 +147,10 @@ class JobHost {
   bool start(const ProcessOrder& order);
   Status spawn(const ProcessOrder& order, const JobFiles::Found& found, const KnownJob& known);
   void tell_processes();
+  // These three are defined in job_host_fills.cc.
+  void note_end(const ProcessOrder& order, const ProcessEnd& end);
+  bool keep_for_heir(const ProcessOrder& order);  // Returns true if the process goes on in the next layout.
+  bool send_next_plans();                         // Returns true while one of them is being read.
   void report(int64_t now_ns);
   void dial_unreachable(const ProcessReport& process);
   void receive(const Uuid& from, const io::Frame& frame);

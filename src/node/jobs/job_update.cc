@@ -375,7 +375,15 @@ StatusOr<JobRecord> PlanUpdate::updated_record(JobRecord record) const {
   }
   if (attempt.plan.changes.empty()) return record;
   const SubmittedJob& next = attempt.plan.job;
-  PlanChange change{std::move(text), attempt.plan.scaling, std::move(sql), static_cast<uint32_t>(next.filled.size())};
+  const Graph& before = attempt.amended ? attempt.amended->graph : attempt.current.graph;
+  const uint32_t fill_logs =
+      first_fill_log(next, before).value - kFirstFillLog.value + static_cast<uint32_t>(next.filled.size());
+  PlanChange change{std::move(text), attempt.plan.scaling, std::move(sql), next.filled.empty() ? 0 : fill_logs};
+  if (has_logs_for_fill_in_place(before, next.graph) && !attempt.amended && !record.next &&
+      !has_ended(attempt.seen.state)) {
+    change.in_place = InPlaceFill{record.processes.at(before.sources.size()).incarnation};
+    record.fill_logs = fill_logs + 1;
+  }
   change.facts = std::move(facts);
   if (serves_views(attempt.current.graph) && serves_views(next.graph))
     change.staying_processes = static_cast<uint32_t>(next.graph.sources.size() + 1);
@@ -410,7 +418,7 @@ void PlanUpdate::swap() {
   const KnownJob* known = host_.jobs().find(job_);
   const bool overtaken = known == nullptr || !check_updatable(known->record).ok() || known->record.spec != seen.spec ||
                          known->record.next != seen.next || known->record.secret != seen.secret ||
-                         cannot_drain(known->record) != cannot_drain(seen);
+                         cannot_drain(known->record) != cannot_drain(seen) || known->record.fill_logs != seen.fill_logs;
   if (overtaken) return start_over();
   const StatusOr<JobRecord> record = updated_record(known->record);
   if (!record.ok()) return finish(record.status());

@@ -10,7 +10,10 @@ namespace rs {
 Status TaskLinks::open(std::shared_ptr<const SubmittedJob> submitted, const JobRecord& record, const io::Endpoint& at) {
   const std::string id = submitted->id;
   RS_CHECK(!jobs_.contains(id), "a job is opened once");
-  Job job{.job = std::move(submitted), .layout = record.layout, .spec = record.spec};
+  Job job{.job = std::move(submitted),
+          .layout = record.layout,
+          .spec = record.spec,
+          .continues_circuit = record.heir.value != 0};
   for (const Assignment& process : record.processes) job.oldest = std::min(job.oldest, process.incarnation);
   RS_CHECK(job.oldest.value > 0, "0 stands for a process that has not reported yet");
   job.network = deps_.network(*job.job);
@@ -44,6 +47,24 @@ void TaskLinks::stop(const std::string& id, Incarnation incarnation) {
   if (job == jobs_.end()) return;
   for (const auto& [connection, line] : job->second.lines)
     if (line.said.incarnation == incarnation) say(&job->second, connection, StopTask{});
+}
+
+bool TaskLinks::lacks_plan(const std::string& id, Incarnation incarnation, const Uuid& spec) const {
+  const auto job = jobs_.find(id);
+  return job != jobs_.end() && std::ranges::any_of(job->second.lines, [&](const auto& line) {
+           return line.second.said.incarnation == incarnation && line.second.next_spec != spec;
+         });
+}
+
+void TaskLinks::send_plan(const std::string& id, Incarnation incarnation, const Uuid& spec, std::string_view bytes) {
+  Job& job = jobs_.at(id);
+  for (auto& [connection, line] : job.lines) {
+    if (line.said.incarnation != incarnation) continue;
+    line.next_spec = spec;
+    for (size_t at = 0; at == 0 || at < bytes.size(); at += kMaxPieceBytes)
+      say(&job, connection,
+          NextPlan{spec, at + kMaxPieceBytes >= bytes.size(), std::string(bytes.substr(at, kMaxPieceBytes))});
+  }
 }
 
 std::vector<ProcessReport> TaskLinks::step() {
@@ -89,8 +110,13 @@ void TaskLinks::receive(Job* job, io::ConnectionId connection, io::Frame frame, 
   // A process of a former layout may dial late. Its task ids would open the logs and outputs of other tasks.
   if (report != nullptr && report->report.job == job->job->id && report->report.incarnation >= job->oldest) {
     if (!line.stores) {
-      const TaskStores::Options options{*job->job,           job->layout,    report->report.incarnation,
-                                        deps_.segment_bytes, &deps_.storage, [&line] { return !line.waiting.empty(); }};
+      const TaskStores::Options options{*job->job,
+                                        job->layout,
+                                        report->report.incarnation,
+                                        deps_.segment_bytes,
+                                        &deps_.storage,
+                                        [&line] { return !line.waiting.empty(); },
+                                        job->continues_circuit};
       line.stores = std::make_unique<TaskStores>(
           deps_.files, options, [job, connection](NodeMessage said) { say(job, connection, std::move(said)); });
       if (!job->peers.record.empty()) say(job, connection, job->peers);

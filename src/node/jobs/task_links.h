@@ -35,6 +35,9 @@ class TaskLinks {
   // What the job's record says now, for all its processes here, and those that come.
   void tell(const std::string& job, const Peers& peers);
   void stop(const std::string& job, Incarnation incarnation);
+  // The first is true if that process is connected, and has not got this plan from the second.
+  bool lacks_plan(const std::string& job, Incarnation incarnation, const Uuid& spec) const;
+  void send_plan(const std::string& job, Incarnation incarnation, const Uuid& spec, std::string_view bytes);
   std::vector<ProcessReport> step();  // what the processes say of themselves
   int64_t repeat_requests();  // Returns when it is due again, at the latest after the next step of the file system.
   size_t connected() const;   // processes of all jobs
@@ -44,11 +47,13 @@ class TaskLinks {
     ProcessReport said;  // its incarnation is 0 until the first report
     std::unique_ptr<TaskStores> stores;
     std::deque<io::Frame> waiting;  // for room
+    Uuid next_spec;                 // Of the last plan that it has got.
   };
   struct Job {
     std::shared_ptr<const SubmittedJob> job;  // shared with who starts its processes
     uint32_t layout = 0;
     Uuid spec;
+    bool continues_circuit = false;
     Incarnation oldest{UINT64_MAX};  // that may dial
     std::unique_ptr<io::Network> network;
     std::map<io::ConnectionId, Line> lines;

@@ -1,6 +1,8 @@
 #include "node/jobs/task_stores.h"
 
 #include <algorithm>
+#include <array>
+#include <deque>
 #include <numeric>
 #include <utility>
 
@@ -8,6 +10,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "control/layout.h"
 
 namespace rs {
 namespace {
@@ -43,21 +46,22 @@ hydfs::WriterEpoch sink_epoch(Incarnation incarnation) { return hydfs::WriterEpo
 
 class TaskStores::TaskLog {
  public:
-  TaskLog(const TaskStores& stores, TaskId task)
+  TaskLog(const TaskStores& stores, TaskId task, bool skips_records)
       : stores_(stores),
         task_(task),
         is_former_(is_former(stores.options_.job, task)),
         chain_(stores.deps_,
                {log_name(stores.options_.job, stores.options_.layout, task),
                 is_former_ && !broken(Variant::kOldLogOpenedByEach) ? kReaderOfFormer : stores.options_.incarnation,
-                stores.options_.segment_bytes},
+                stores.options_.segment_bytes, files::LogChainOptions().segment_records, skips_records},
                {[this](LogContents found, uint64_t end) { hand_over(std::move(found), end); },
                 [this](uint64_t end) {
                   stores_.say_(LogDurable{task_, end});
                 },
                 [this](const Status& why) { stores_.say_(failed(task_, why)); },
                 [this](LogContents found) { return hand_over_part(std::move(found)); }}) {
-    chain_.begin();
+    const bool continues = stores.options_.continues_circuit && task == views_task(stores.options_.job.graph);
+    continues ? chain_.begin(std::bind_front(&TaskLog::seal_former_logs, this)) : chain_.begin();
   }
   bool takes_records() const { return open_ && !is_former_; }
   void append(std::string record) {
@@ -68,6 +72,22 @@ class TaskStores::TaskLog {
   void read_on() { chain_.read_on(); }
 
  private:
+  void seal_former_logs(const files::LogChain::TakeExtents& take) {
+    const Options& options = stores_.options_;
+    const std::array<TaskId, 2> logs = continued_logs(options.job);
+    extents_.resize(logs.size());
+    for (size_t i = 0; i < logs.size(); ++i) {
+      formers_
+          .emplace_back(stores_.deps_,
+                        files::LogChainOptions{log_name(options.job, options.layout, logs[i]), kReaderOfFormer},
+                        files::LogEvents{.failed = [this](const Status& why) { stores_.say_(failed(task_, why)); }})
+          .seal([this, i, take](files::LogExtent extent) {
+            extents_[i] = std::move(extent);
+            if (std::ranges::none_of(extents_, [](const auto& each) { return each.files.empty(); })) take(extents_);
+          });
+    }
+  }
+
   void hand_over(LogContents found, uint64_t end) {
     RS_CHECK(found.records.empty() || found.records.back().position == end, "a log is open behind its last record");
     open_ = true;
@@ -75,6 +95,7 @@ class TaskStores::TaskLog {
     if (batch.records.empty()) batch.first = end + 1;
     batch.last = true;
     batch.end = end;
+    if (stores_.options_.continues_circuit) batch.inherited_files = chain_.adopted_files();
     stores_.say_(std::move(batch));
   }
 
@@ -104,6 +125,8 @@ class TaskStores::TaskLog {
   const bool is_former_;
   bool open_ = false;
   files::LogChain chain_;
+  std::deque<files::LogChain> formers_;
+  std::vector<files::LogExtent> extents_;  // Of those.
 };
 
 // E12: an epoch is one append, and its token that append's note.
@@ -173,7 +196,7 @@ TaskStores::TaskStores(const files::Deps& deps, const Options& options, std::fun
 TaskStores::~TaskStores() = default;
 
 bool TaskStores::handle(NodeMessage message) {
-  if (const auto* open = std::get_if<OpenLog>(&message)) return open_log(open->task);
+  if (const auto* open = std::get_if<OpenLog>(&message)) return open_log(*open);
   if (const auto* open = std::get_if<OpenSink>(&message)) return open_sink(open->task);
   if (auto* append = std::get_if<AppendLog>(&message)) {
     const auto log = logs_.find(append->task);
@@ -212,12 +235,13 @@ void TaskStores::decongested() {
   for (const auto& [task, log] : logs_) log->read_on();
 }
 
-bool TaskStores::open_log(TaskId task) {
+bool TaskStores::open_log(const OpenLog& order) {
+  const TaskId task = order.task;
   const std::vector<uint32_t>& former = options_.job.former;
   const size_t known = std::accumulate(former.begin(), former.end(), options_.job.graph.tasks.size());
   const bool is_taken = logs_.contains(task) && !is_former(options_.job, task);  // Several tasks may read a former one.
   if ((task.value >= known && task < kFirstFillLog) || is_taken) return false;
-  logs_[task] = std::make_unique<TaskLog>(*this, task);
+  logs_[task] = std::make_unique<TaskLog>(*this, task, order.skips_records);
   return true;
 }
 

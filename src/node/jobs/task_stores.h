@@ -38,6 +38,7 @@ class TaskStores {
     uint64_t segment_bytes = files::LogChainOptions().segment_bytes;  // of the logs
     storage::Service* storage = nullptr;
     std::function<bool()> is_congested = nullptr;  // True while messages to the process wait for room.
+    bool continues_circuit = false;                // The record has an heir.
   };
   // `say`: to the process. What was asked of the file system is told to deps.news.
   TaskStores(const files::Deps& deps, const Options& options, std::function<void(NodeMessage)> say);
@@ -52,7 +53,7 @@ class TaskStores {
  private:
   class TaskLog;
   class TaskSink;
-  bool open_log(TaskId task);
+  bool open_log(const OpenLog& order);
   bool open_sink(TaskId task);
 
   const files::Deps& deps_;

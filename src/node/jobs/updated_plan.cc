@@ -13,6 +13,7 @@
 #include "control/layout.h"
 #include "control/released/job_formats.h"
 #include "control/released/recorded_text.h"
+#include "engine/circuit/members.h"
 #include "engine/task/repair.h"
 #include "lifecycle/job_change.h"
 #include "lifecycle/rebuild.h"
@@ -341,9 +342,13 @@ class UpdatePlanner {
     job.processes = plan.processes;
     set_former_layout(old_.graph, &job);
     job.filled = change.filled;
+    // An earlier fill may have left some logs. One in place has the incarnation of its process, and so needs new ones.
+    const bool is_in_place = has_logs_for_fill_in_place(old_.graph, job.graph);
+    // It skips the first one, whose name a quarantine gets if it is added to the old layout.
+    const uint32_t used_logs = is_in_place ? std::max(record_.fill_logs, 1U) : 0;
     const size_t fill_logs =
-        std::max<size_t>(change.filled.size(), record_.fill_logs);  // An earlier fill may have left some.
-    job.first_fill = fill_logs > 0 ? static_cast<uint32_t>(job.former.size()) : 0;
+        is_in_place ? used_logs + change.filled.size() + 1 : std::max<size_t>(change.filled.size(), record_.fill_logs);
+    job.first_fill = fill_logs > 0 ? static_cast<uint32_t>(job.former.size()) + used_logs : 0;
     job.former.resize(job.former.size() + fill_logs, 1);
     job.inputs.clear();
     for (const InputFile& file : job.graph.files) job.inputs.push_back(file.id);
@@ -488,5 +493,9 @@ StatusOr<UpdatedPlan> plan_cluster_update(const SubmittedJob& job, const JobReco
 StatusOr<AddedInputs> find_added_inputs(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
                                         const RequestedJob& requested, const ClusterSetting& setting) {
   return UpdatePlanner(job, record, request, requested, setting).added_inputs();
+}
+
+bool has_logs_for_fill_in_place(const Graph& before, const Graph& after) {
+  return before.isolates_failures && after.isolates_failures && has_circuit(before) && has_circuit(after);
 }
 }  // namespace rs

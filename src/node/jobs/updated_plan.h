@@ -73,4 +73,6 @@ Status check_query_by_rules(const JobSpec& job);
 // default keeps its value, and a negative rate removes the limit. Fails with kUpdateRefused, or as a submission would.
 StatusOr<UpdatedPlan> plan_cluster_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
                                           const RequestedJob& requested, const ClusterSetting& setting);
+// True if the plan has logs for an InPlaceFill: first those of earlier attempts, and last one for the circuit.
+bool has_logs_for_fill_in_place(const Graph& before, const Graph& after);
 }  // namespace rs

@@ -83,6 +83,7 @@ StatusOr<SourceTable> recognize_live(const JobSpec& job, std::vector<StageSpec> 
     if (found.ok()) return table_sampled_by_node(found->source);
     // A job that exists can be resumed or attached to while its server is away.
     const bool exists = earlier.format == TableFormat::kJson && earlier.paths == job.source.paths;
+    if (exists && earlier.table && error_id(found.status()) == ErrorId::kServerAway) return *earlier.table;
     return exists ? recognize_table(job, 0, nullptr) : found.status();
   }
   if (job.source.is_view()) return recognize_view(job, storage_calls(client));
