@@ -13,7 +13,8 @@
 namespace rs {
 namespace {
 constexpr uint64_t kPendingFillBytes = 2U << 20;  // The commits of the running job wait behind so much.
-constexpr size_t kUnsortedRowBytes = 64U << 10, kMostSorterBytes = 64U << 20;
+constexpr size_t kUnsortedRowBytes = 64U << 10;
+constexpr size_t kMostSorterBytes = 16U << 20;  // On a cluster, the running job waits while one run is sorted.
 
 size_t place_in(std::string_view line) {
   size_t place = 0;

@@ -31,23 +31,22 @@ uint64_t leading_bytes(std::string_view row) {
 
 // Hashes are spread evenly, so their first bits bring the items near their places without a comparison.
 template <class Item, class Order>
-void sort_by_hash(std::vector<Item>* items, Order order) {
+void sort_by_hash(std::span<Item> items, Order order) {
   constexpr size_t kFewItems = 64;
   constexpr int kMostBits = 16;
-  if (items->size() <= kFewItems) return void(std::ranges::sort(*items, {}, order));
-  const int bits = std::min<int>(std::bit_width(items->size()), kMostBits);
+  if (items.size() <= kFewItems) return void(std::ranges::sort(items, {}, order));
+  const int bits = std::min<int>(std::bit_width(items.size()), kMostBits);
   std::vector<size_t> places(size_t{1} << bits);
-  for (const Item& item : *items) ++places[item.hash >> (64 - bits)];
+  for (const Item& item : items) ++places[item.hash >> (64 - bits)];
   std::exclusive_scan(places.begin(), places.end(), places.begin(), size_t{0});
-  std::vector<Item> sorted(items->size());
-  for (const Item& item : *items) sorted[places[item.hash >> (64 - bits)]++] = item;
+  const std::vector<Item> unsorted(items.begin(), items.end());
+  for (const Item& item : unsorted) items[places[item.hash >> (64 - bits)]++] = item;
   size_t first = 0;
   for (const size_t end : places) {
-    const std::span<Item> bucket = std::span(sorted).subspan(first, end - first);
+    const std::span<Item> bucket = items.subspan(first, end - first);
     if (!std::ranges::is_sorted(bucket, {}, order)) std::ranges::sort(bucket, {}, order);
     first = end;
   }
-  *items = std::move(sorted);
 }
 }  // namespace
 
@@ -55,7 +54,9 @@ void EpochInput::clear() {
   controls_ = 0;
   cleared_parts_.clear();
   clear_time_.clear();
-  arrivals_ = next_item_ = next_sorted_ = announced_items_ = 0;
+  arrivals_ = next_item_ = next_sorted_ = announced_items_ = read_chunks_ = sorted_items_ = 0;
+  needs_step_ = has_collision_ = false;
+  range_ends_.clear();
   front_ = next_ = {};
   chunks_.clear();
   if (items_.size() < items_.capacity() / 16) items_ = std::vector<Item>();
@@ -72,12 +73,23 @@ Status EpochInput::add(std::vector<Chunk> chunks, bool is_last_part) {
     sorter_.emplace(scratch_, scratch_->buffer_bytes());
   }
   if (order_ >= Order::kArrival) sort_by_split(&chunks);
-  for (const Chunk& chunk : chunks) RS_RETURN_IF_ERROR(add_entries(*chunk.payload));
-  if (!is_last_part) return Ok();
-  if (!sorter_) {
+  if (sorter_) {
+    for (const Chunk& chunk : chunks) RS_RETURN_IF_ERROR(add_entries(*chunk.payload));
+  } else {
     chunks_ = std::move(chunks);
-    sort_items();
   }
+  needs_step_ = is_last_part;
+  return needs_step_ ? step() : Ok();
+}
+
+Status EpochInput::step() {
+  RS_CHECK(needs_step_, "the last part has been added, and is not yet in order");
+  for (const size_t before = items_.size(); read_chunks_ < chunks_.size(); ++read_chunks_) {
+    if (items_.size() - before >= step_items_) return Ok();
+    RS_RETURN_IF_ERROR(add_entries(*chunks_[read_chunks_].payload));
+  }
+  if (!sorter_ && !sort_step()) return Ok();
+  needs_step_ = false;
   read_next();
   pop();
   return status_;
@@ -123,25 +135,50 @@ bool EpochInput::is_cleared(std::string_view key) const {
   return after != cleared_parts_.begin() && key.starts_with(*std::prev(after));
 }
 
-// Two keys with one hash are rare, so the first sort leaves their rows mixed.
-void EpochInput::sort_items() {
+// Returns true once all items are in order. A large range is first divided at its median.
+bool EpochInput::sort_step() {
   RS_CHECK(next_item_ == 0 && !sorter_, "the items are sorted before any is read");
   if (order_ == Order::kRightFirst) {
     std::ranges::stable_partition(items_, [](const Item& item) { return item.rank >> 63 == 0; });
-    return;
+    return true;
   }
+  const size_t end = range_ends_.empty() ? items_.size() : range_ends_.back();
+  const std::span<Item> range = std::span(items_).subspan(sorted_items_, end - sorted_items_);
+  if (range.size() > step_items_) {
+    const auto precedes = [](const Item& a, const Item& b) {
+      if (a.hash != b.hash || a.rank != b.rank) return std::pair(a.hash, a.rank) < std::pair(b.hash, b.rank);
+      return change_at(a.entry, 0).row < change_at(b.entry, 0).row;
+    };
+    const auto half = static_cast<ptrdiff_t>(range.size() / 2);
+    if (!std::ranges::is_sorted(range, precedes)) std::ranges::nth_element(range, range.begin() + half, precedes);
+    range_ends_.push_back(sorted_items_ + range.size() / 2);
+    return false;
+  }
+  sort_range(range);
+  // Two keys with one hash are rare, so the first sort leaves their rows mixed.
+  const auto key_of = [](const Item& item) { return change_at(item.entry, 0).group.bytes; };
+  const auto collide = [&](const Item& a, const Item& b) { return a.hash == b.hash && key_of(a) != key_of(b); };
+  const std::span<Item> with_previous = std::span(items_).first(end).subspan(std::max<size_t>(sorted_items_, 1) - 1);
+  has_collision_ |= std::ranges::adjacent_find(with_previous, collide) != with_previous.end();
+  sorted_items_ = end;
+  if (!range_ends_.empty()) {
+    range_ends_.pop_back();
+    return false;
+  }
+  if (has_collision_)
+    std::ranges::stable_sort(items_, {}, [&](const Item& item) { return std::pair(item.hash, key_of(item)); });
+  return true;
+}
+
+void EpochInput::sort_range(std::span<Item> items) {
   const auto place_of = [](const Item& item) { return std::pair(item.hash, item.rank); };
-  sort_by_hash(&items_, place_of);
+  sort_by_hash(items, place_of);
   // The rows themselves are read only where the ranks are equal.
-  for (auto first = items_.begin(), end = first; first != items_.end(); first = end) {
-    while (end != items_.end() && place_of(*end) == place_of(*first)) ++end;
+  for (auto first = items.begin(), end = first; first != items.end(); first = end) {
+    while (end != items.end() && place_of(*end) == place_of(*first)) ++end;
     if (end - first > 1)
       std::ranges::sort(first, end, {}, [](const Item& item) { return change_at(item.entry, 0).row; });
   }
-  const auto key_of = [](const Item& item) { return change_at(item.entry, 0).group.bytes; };
-  const auto collide = [&](const Item& a, const Item& b) { return a.hash == b.hash && key_of(a) != key_of(b); };
-  if (std::ranges::adjacent_find(items_, collide) == items_.end()) return;
-  std::ranges::stable_sort(items_, {}, [&](const Item& item) { return std::pair(item.hash, key_of(item)); });
 }
 
 std::span<const StateStore::Key> EpochInput::take_upcoming_groups() {

@@ -35,10 +35,14 @@ class EpochInput {
   // kRightFirst is that of arrival too, but it forms no groups, and the right rows of a join precede all left ones.
   enum class Order : uint8_t { kAny, kRows, kArrival, kRightFirst };
 
-  EpochInput(Order order, Scratch* scratch) : order_(order), scratch_(scratch) {}
+  // A step reads or sorts about `step_items` changes, so that a large epoch does not hold its thread for long.
+  EpochInput(Order order, Scratch* scratch, size_t step_items = size_t{1} << 19)
+      : order_(order), scratch_(scratch), step_items_(step_items) {}
 
   void clear();
   Status add(std::vector<Chunk> chunks, bool is_last_part);
+  bool needs_step() const { return needs_step_; }  // The last part is complete only once this is false.
+  Status step();
   uint8_t controls() const { return controls_; }
   std::string_view clear_time() const { return clear_time_; }  // Of the first kClear that has one.
   bool is_cleared(std::string_view key) const;                 // True if a kClearPart of this epoch concerns the key.
@@ -63,11 +67,13 @@ class EpochInput {
 
   Status add_entries(std::string_view payload);
   uint64_t next_arrival(std::string_view row);
-  void sort_items();
+  bool sort_step();
+  static void sort_range(std::span<Item> items);
   void read_next();
 
   const Order order_;
   Scratch* const scratch_;
+  const size_t step_items_;
   uint8_t controls_ = 0;
   std::set<std::string, std::less<>> cleared_parts_;  // None begins with another.
   std::string clear_time_;
@@ -76,7 +82,13 @@ class EpochInput {
   Change front_, next_;  // The weight of next_ is zero at the end.
 
   std::vector<Chunk> chunks_;
+  size_t read_chunks_ = 0;
   std::vector<Item> items_;
+  // The items before sorted_items_ are in order. The rest form ranges that are in order among each other, and whose
+  // ends are stacked here with the nearest last.
+  size_t sorted_items_ = 0;
+  std::vector<size_t> range_ends_;
+  bool needs_step_ = false, has_collision_ = false;
   size_t next_item_ = 0, announced_items_ = 0;
   std::vector<StateStore::Key> upcoming_;
 

@@ -67,6 +67,8 @@ StatusOr<bool> WeightedOperator::run_epoch(const ClosedEpoch& closed, io::Wake* 
   work_ = 0;
   if (epoch_) {
     std::exchange(paused_, nullptr).resume();
+  } else if (input_.needs_step()) {
+    RS_RETURN_IF_ERROR(input_.step());
   } else {
     const bool is_last_part = !closed.partial || broken(Variant::kEmitsEachPart);
     RS_RETURN_IF_ERROR(take_errors(is_last_part));
@@ -77,6 +79,9 @@ StatusOr<bool> WeightedOperator::run_epoch(const ClosedEpoch& closed, io::Wake* 
     }
     RS_RETURN_IF_ERROR(input_.add(std::exchange(closing_, {}), is_last_part));
     if (!is_last_part) return true;
+  }
+  if (input_.needs_step()) return out_.end_step(false, closed.epoch, wake);
+  if (!epoch_) {
     closed_ = closed;
     epoch_.emplace(apply_epoch());
   }
