@@ -62,6 +62,7 @@ It accepts the options of `resume` (rainstorm help resume), and:
   --replay          read the sources of those rows again instead
   --accept-loss     let other views and sinks lose or change their history
   --edit            the argument has CREATE, ALTER or DROP for its script
+  --detach          do not wait until new views are shown and filled
   --cancel          give up an update that has not taken effect
 
 An option that is left out keeps its value. For a job in this process, use

@@ -76,7 +76,7 @@ constexpr OptionRow kOptionTable[] = {
     {"--serve", kFlag, &Typed::serve, "", "submit"},
     {"--connect", kFlag, &Typed::connect, "check", ""},
     {"--classic", kFlag, &Typed::classic, "", "submit"},
-    {"--detach", kFlag, &Typed::detach, "dev", "submit"},
+    {"--detach", kFlag, &Typed::detach, "dev", "submit,update"},
     {"--autoscale", kValue, &Typed::autoscale, "", "submit"},
     {"--dry-run", kFlag, &Typed::dry_run, "", "submit"},
     {"--name", kValue, &Typed::name, "", "submit,node init,node join", 0, "a name"},

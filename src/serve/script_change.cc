@@ -117,7 +117,7 @@ StatusOr<Json> run_update(const Database& database, const std::vector<std::strin
 }
 
 StatusOr<UpdateReport> ask_cluster(const Database& database, const ScriptChange& change) {
-  std::vector<std::string> words = {"--edit", "-"};
+  std::vector<std::string> words = {"--edit", "-", "--detach"};  // The backend waits for the views itself.
   if (change.only_plans) words.emplace_back("--plan");
   const StatusOr<Json> answer = run_update(database, words, change.statements, true);
   if (answer.ok()) return report_in(*answer);
@@ -285,8 +285,7 @@ class NewViews {
       RS_RETURN_IF_ERROR(database_.check_time());
       RS_ASSIGN_OR_RETURN(warnings, look(shown_wall_ns));
       if (!warnings) continue;
-      for (const std::string& warning : *warnings)  // On a cluster, `rainstorm update` has given it too.
-        if (std::ranges::count(report_.warnings, warning) == 0) report_.warnings.push_back(warning);
+      report_.warnings.append_range(*warnings);
       return Ok();
     }
   }

@@ -227,8 +227,8 @@ class LifecycleCommand {
     const bool needs_new_node = require_time_release(definition.job, &body) || body.contains("compresses") ||
                                 body.contains("history") || body.contains("former_names") || command_.accept_loss ||
                                 command_.plan;
-    const bool serves_views = definition.query && definition.query->serves_views && !command_.plan;
-    const Json old_views = serves_views ? version_of_views(before).value_or(Json()) : Json();
+    const bool awaits_views = definition.query && definition.query->serves_views && !command_.plan && !command_.detach;
+    const Json old_views = awaits_views ? version_of_views(before).value_or(Json()) : Json();
     StatusOr<Json> answer = change("POST", text_in(before, "job"), "/update", dumped(body));
     if (error_id(answer.status()) == ErrorId::kApiRequest && body.erase("query") > 0)
       answer = change("POST", text_in(before, "job"), "/update", dumped(body));
