@@ -286,6 +286,7 @@ void Gateway::cancel(uint64_t key) const {
   if (!target.port) return;
   StatusOr<io::Socket> node =
       dial_gateway(*target.port, options_.node_keys, {.kind = BackendStart::Kind::kCancel, .cancel_key = key});
-  if (node.ok()) node->finish();
+  // The other node ends the connection. It would discard a request that arrived together with the end.
+  for (std::string ignored; node.ok() && node->receive(&ignored, kNodeAnswerMs).ok();) ignored.clear();
 }
 }  // namespace rs::pgwire
