@@ -91,6 +91,7 @@ Status Session::add_change(const SessionChange& change) {
           out);
     });
   }
+  database_.begin_statement(allowed_ns(command));  // The limit of that comparison does not apply to a fill.
   if (changes_.size() <= sql::kMaxScriptBytes) changes_ += change.text;
   const bool can_wait = database_.deps().may_change && (transaction_ || has_more_changes_);
   return can_wait ? Ok() : make_changes();
