@@ -197,7 +197,7 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, std::optional<Submi
                           const TaskProcessDeps& deps, KeptLayout kept, uint64_t kept_log_bytes)
     : start_(std::move(start)),
       update_(next ? std::optional(Update{job.graph, *std::move(next)}) : std::nullopt),
-      planned_(!next && may_fill_in_place(job, start_.process) ? std::optional(job.graph) : std::nullopt),
+      planned_(!update_ && may_fill_in_place(job, start_.process) ? std::optional(job.graph) : std::nullopt),
       job_(ready_to_run(std::move(job), {.clock = deps.clock, .events = this, .storage = &storage_})),
       deps_(deps),
       layout_(record.layout),

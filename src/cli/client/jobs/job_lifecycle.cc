@@ -273,16 +273,22 @@ class LifecycleCommand {
     return query_views(job, "SELECT version FROM rainstorm_views", 1);
   }
 
-  // Returns a warning for each view that cannot be filled, or nothing if it is worth waiting for one of them.
+  // Returns a warning for each view that has failed or cannot be filled, or nothing if it is worth waiting for one of
+  // them.
   std::optional<Json> unfilled_views(const Json& job) const {
     constexpr uint64_t kMostViews = 1000;
-    const StatusOr<Json> rows = query_views(job, "SELECT name FROM rainstorm_views WHERE NOT is_filled", kMostViews);
+    const StatusOr<Json> rows = query_views(
+        job, "SELECT name, CASE WHEN is_filled THEN error END FROM rainstorm_views WHERE NOT is_filled OR error <> ''",
+        kMostViews);
     if (!rows.ok()) return std::nullopt;
     const std::vector<PartStatus> parts = parts_in(job);
     Json warnings = Json::array();
     for (const Json& row : *rows) {
-      if (!row.is_array() || row.empty() || !row[0].is_string()) continue;
-      const std::optional<std::string> warning = unfillable_warning(parts, row[0].get<std::string>());
+      if (!row.is_array() || row.size() != 2 || !row[0].is_string()) continue;
+      const std::string name = row[0].get<std::string>();
+      const std::optional<std::string> warning =
+          row[1].is_string() ? "the view " + name + " has no result: " + row[1].get<std::string>()
+                             : unfillable_warning(parts, name);
       if (!warning) return std::nullopt;
       warnings.push_back(*warning);
     }
