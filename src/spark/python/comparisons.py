@@ -142,7 +142,10 @@ def sort_key(value: Operand, decimal: str = "plain", is_cell: bool = True, words
                     .when(text.rlike(VERSION_TEXT) & ~text.rlike(AMBIGUOUS_DATE),
                           ranked(4, zero, version_key(text)) if words else word)
                     .when(text.rlike(unordered) | is_numeral(text, "point"), problem).otherwise(word))
-        return (F.when(is_numeral(text, decimal), ranked(1, ungrouped(text, decimal)))
+        number = ranked(1, ungrouped(text, decimal))
+        if not is_cell and not words:  # Outside a table, the verbs min and max refuse the spellings of spreadsheets.
+            number = F.when(is_numeral(text, "text"), number).otherwise(word)
+        return (F.when(is_numeral(text, decimal), number)
                 .when(text.rlike(MISSING_TEXT) if is_cell or not words else F.lit(False), None)
                 .when(~text.rlike(r"\d"), word)
                 .when(text.isNotNull(), once(other, F.unix_micros(try_timestamp(text, yearless=True)), try_microseconds(text))))

@@ -3,7 +3,7 @@
 A DECIMAL column has one scale, and Spark rounds a product that does not fit. Text keeps the places of each number.
 numeral() checks a text, and the arithmetic takes and gives such numerals. The argument `decimal` is the decimal mark of
 a column: "point", "comma", "auto" if it is unknown, or "plain" for a point where the meaning of a comma is unknown.
-It is "text" outside a table, where numbers have no thousands separators.
+It is "text" outside a table, where numbers have no thousands separators, and only ASCII signs.
 """
 from __future__ import annotations
 
@@ -32,9 +32,10 @@ def is_numeral(text: Column, decimal: str = "plain") -> Column:
     """True for any spelling of a number. Spark's casts would also accept 5d and 0x1p3."""
     marks = {"comma": [(",", ".")], "auto": [(".", ","), (",", ".")]}.get(decimal, [(".", ",")])
     forms = [rf"(?:\d+|[1-9]\d{{0,2}}(?:[{group}{THOUSANDS}]\d{{3}})+)(?:[{mark}]\d*)?|[{mark}]\d+" for mark, group in marks]
+    signs = "-+−"
     if decimal == "text":
-        forms = [r"\d+\.?\d*|\.\d+"]
-    return text.rlike(rf"^(?!{AMBIGUOUS_NUMBER.get(decimal, '$')})\s*(?:[-+−]?(?:{'|'.join(forms)})(?:[eE][-+]?\d{{1,9}})?"
+        signs, forms = "-+", [r"\d+\.?\d*|\.\d+"]
+    return text.rlike(rf"^(?!{AMBIGUOUS_NUMBER.get(decimal, '$')})\s*(?:[{signs}]?(?:{'|'.join(forms)})(?:[eE][-+]?\d{{1,9}})?"
                       r"|[-+]?(?:Infinity|Inf|inf)|NaN|nan)\s*$")
 
 
