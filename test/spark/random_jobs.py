@@ -20,6 +20,7 @@ ODD_NUMBERS = ["1,5", "1.234", "1,234", "1.234,5", "1,234.5", "1 234", "1'234.5"
 POSIX_ATOMS = [*"aabbA. ,äk", "[ab]", "[^a]", "[[:alpha:]]", "[[:space:]]", r"\w", r"\W", r"\s", r"\.", "(a|ab)", "(b|)"]
 RE2_ATOMS = POSIX_ATOMS + [r"\d", r"\S", r"\pL", r"\p{Lu}", r"\x{e4}", r"\141", "(?i:k)", "(?i)s", "[]a]", "a{,2}", "(?P<i>a)"]
 SIGNS = ["=", "!=", "<", "<=", ">", ">="]
+CLOSED_CSV = re.compile(r'(?:(?:"(?:[^"]|"")*+"|(?!"))[^,]*+,)*')
 FOLDS = ["sum", "avg", "min", "max"]
 
 
@@ -52,6 +53,8 @@ class Dice(Random):
         lines = [self.text() for _ in range(60)]
         stages = " | ".join(stage() for _ in range(self.randint(1, 3)))
         keeps_bad_lines = self.random() < 0.2  # An unclosed quote stops a job with a field of CSV.
+        if avoids("bad_line_that_a_later_filter_drops") and re.search(r"csv:.*\| (grep|where|cut -s)", stages):
+            lines = [line for line in lines if CLOSED_CSV.fullmatch(line.removeprefix("\ufeff") + ",")]
         return ("\n".join(line for line in lines if line.count('"') != 1 or keeps_bad_lines),
                 "file:in | " + stages + self.one("", "", " | count", " | distinct", " | count | top 5"))
 

@@ -12,6 +12,7 @@ ON_SPARK = {
     "invalid_byte_in_key": (b'{"a":"x\xff"}\n', "file:in | count json:.a"),
     "dotted_key_beside_replaced_object": (b'{"a":{"b":1},"a.b":2,"a":3}\n', "file:in | count json:.a.b"),
     "sum_of_39_digits": (b"a\t1e38\n", "file:in | by 1 | sum tsv:2"),
+    "bad_line_that_a_later_filter_drops": (b'"x\na,b\n', "file:in | where csv:2=b | grep a"),
     "blanks_in_array": (b'[\n{"a":1},\n {"a":2}]', "json:in | identity"),
     "number_in_nested_value": (b'{"a":{"b":[1.50]}}\n', "json:in | select a > csv:-"),
 }
