@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/variants.h"
 #include "control/layout.h"
 #include "lifecycle/live_fill.h"
 
@@ -115,7 +116,7 @@ StatusOr<io::Wake> InPlaceUpdate::step_drained(Attempt* attempt) const {
     attempt->has_ended_snapshot = true;
   }
   RS_RETURN_IF_ERROR(deps_.stores->failure());
-  if (!deps_.stores->waits()) attempt->set(FillReport::State::kWritten);
+  if (!deps_.stores->waits() || broken(Variant::kFillReportedEarly)) attempt->set(FillReport::State::kWritten);
   return io::Wake{};
 }
 

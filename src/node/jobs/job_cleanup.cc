@@ -126,7 +126,7 @@ class JobCleanup::Removal {
     for (const FormerTask& task : former_tasks(job)) {
       // V11: a job that goes on has those files in the log of its circuit.
       remove_log(job, task.id,
-                 work_ == Work::kFormerLayout && record_.heir.value != 0 &&
+                 work_ == Work::kFormerLayout && record_.heir.value != 0 && !broken(Variant::kInheritedFilesDeleted) &&
                      std::ranges::contains(continued_logs(job), task.id));
       const auto removed = std::ranges::find(job.removed_sinks, task.group, &RemovedSink::group);
       if (removed != job.removed_sinks.end()) close_removed(job, *removed, task.id);

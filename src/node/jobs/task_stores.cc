@@ -83,7 +83,8 @@ class TaskStores::TaskLog {
                         files::LogEvents{.failed = [this](const Status& why) { stores_.say_(failed(task_, why)); }})
           .seal([this, i, take](files::LogExtent extent) {
             extents_[i] = std::move(extent);
-            if (std::ranges::none_of(extents_, [](const auto& each) { return each.files.empty(); })) take(extents_);
+            if (std::ranges::any_of(extents_, [](const auto& each) { return each.files.empty(); })) return;
+            take(broken(Variant::kFillLogNotInherited) ? std::vector{extents_[0]} : extents_);
           });
     }
   }

@@ -252,6 +252,7 @@ void JobFaults::replace_process(size_t node, const TaskLife& life) {
     const KnownJob* job = core.jobs().jobs().find(id);
     if (job == nullptr || has_ended(job->record.state) || number >= job->record.processes.size() || nodes.empty())
       return;
+    if (job->record.fills_behind && number != 0) return;  // During a fill, a leader replaces only its process.
     JobRecord next = job->record;
     next.processes[number].node = random_.pick(nodes);
     next.processes[number].incarnation = Incarnation(++next.minted);

@@ -29,7 +29,7 @@ UploadedFile rules_file(std::string_view rules) { return {"rules", std::string(r
 bool is_refusal(const StatusOr<JobAnswer>& answer, ErrorId id) { return error_id(answer.status()) == id; }
 }  // namespace
 
-bool is_owned(const JobRecord& record) { return record.output == kOwnedOutput; }
+bool is_owned(const JobRecord& record) { return record.output == kOwnedOutput || record.sink == kViewScheme; }
 
 JobOwner::JobOwner(const Weather& workload, io::SimWorld* world, NodeCluster* cluster, Verdict* verdict)
     : workload_(workload),

@@ -20,7 +20,7 @@
 
 namespace rs::sim {
 constexpr const char* kOwnedOutput = "owned";
-bool is_owned(const JobRecord& record);  // True for the job of a JobOwner or a BranchingOwner.
+bool is_owned(const JobRecord& record);  // True for the job of a JobOwner, a BranchingOwner or a ViewsOwner.
 
 class JobOwner {
  public:

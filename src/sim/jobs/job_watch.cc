@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "control/layout.h"
 #include "meta/client.h"
 #include "sim/jobs/random_job.h"
 #include "sim/nodes/node_life.h"
@@ -25,8 +26,9 @@ JobWatch::Job::Job(const SubmittedJob& submitted, Epoch begins_behind, const Job
           verdict) {
   channels.begin_behind(begins_behind);
   for (const std::vector<TaskId>& tasks : job.processes)  // A task reaches its own sink without a network.
-    for (const ChannelId in : job.graph.tasks[tasks.back().value].in)
-      if (job.graph.channels[in.value].from == tasks.front()) channels.ignore(in);
+    for (const TaskId task : tasks)
+      for (const ChannelId in : job.graph.tasks[task.value].in)
+        if (std::ranges::contains(tasks, job.graph.channels[in.value].from)) channels.ignore(in);
   std::set<ChannelId> all;
   for (uint32_t channel = 0; channel < job.graph.channels.size(); ++channel) all.insert(ChannelId(channel));
   if (is_lying(job.text)) channels.lying(all);
@@ -55,7 +57,10 @@ void JobWatch::check_writers() {
     const JobRecord before = std::exchange(records_[record.id], record);
     const bool decided = (before.minted > 0 && record.minted > before.minted) || record.state == JobState::kFinished;
     const bool resumed = record.layout == before.layout && record.former_processes > before.former_processes;
-    if (!decided || resumed || has_ended(before.state) || just_written(kFaultKey)) continue;  // Any node may do these.
+    const bool cancelled =
+        record.layout == before.layout && before.next && !record.next && !record.failed_update.empty();
+    if (!decided || resumed || cancelled || has_ended(before.state) || just_written(kFaultKey))
+      continue;  // Any node may do these.
     const std::optional<io::MetaEntry> key = table.find(std::string(kLeaderKey));
     if (!key || !just_written(io::meta_session_key(jobs_client_of(uuid_of(key->value)))))
       verdict_.breach(Invariant::kLeaderDecides, absl::StrCat(record.id, " at revision ", checked_.value));
@@ -91,7 +96,8 @@ void JobWatch::says(const TaskLife& life, io::ConnectionId connection, const io:
   StatusOr<NodeMessage> message = decode_message(frame);
   if (!message.ok()) return verdict_.breach(Invariant::kAssertion, "a task sends what nobody can read");
   const auto* append = std::get_if<AppendLog>(&*message);
-  if (append != nullptr) process.logs.at(append->task).commits.appended(append->record);
+  // The log of a fill in place has only a snapshot, which continues another log.
+  if (append != nullptr && append->task < kFirstFillLog) process.logs.at(append->task).commits.appended(append->record);
 }
 
 void JobWatch::says(Process* process, const TaskLife& life, Dial* dial, const io::Frame& frame) {
@@ -126,15 +132,18 @@ void JobWatch::hears(const TaskLife& life, const io::NetEvent& event) {
   StatusOr<NodeMessage> message = decode_message(received->frame);
   const auto* refused = message.ok() ? std::get_if<StoreFailed>(&*message) : nullptr;
   if (refused != nullptr && refused->code == absl::StatusCode::kFailedPrecondition && is_current(life))
-    verdict_.breach(Invariant::kReason, absl::StrCat("a process is fenced that nobody replaced: ", refused->why));
+    verdict_.breach(Invariant::kReason,
+                    absl::StrCat("incarnation ", life.incarnation().value, " of layout ", life.begun_with().layout,
+                                 " is fenced, although nobody has replaced it: ", refused->why));
   auto* records = message.ok() ? std::get_if<LogRecords>(&*message) : nullptr;
   if (records == nullptr) return;
   Log& log = process.logs.try_emplace(records->task, Log{{}, CommitWatch(records->task, &verdict_)}).first->second;
   for (std::string& record : records->records) log.found.records.push_back({records->first++, std::move(record)});
   if (!records->last) return;
   log.commits.opened(log.found);
-  // A source task that a rescale has added has no records of the earlier layouts.
-  if (std::ranges::count(process.job->job.graph.sources, records->task) > 0)
+  // A source task that a rescale has added has no records of the earlier layouts, and an heir does not read them.
+  if (std::ranges::count(process.job->job.graph.sources, records->task) > 0 ||
+      (records->inherited_files > 0 && log.found.records.empty()))
     log.commits.begin_after(life.begun_with().begins_behind);
 }
 

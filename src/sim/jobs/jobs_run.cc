@@ -13,6 +13,7 @@
 #include "sim/jobs/job_owner.h"
 #include "sim/jobs/job_watch.h"
 #include "sim/jobs/replica_faults.h"
+#include "sim/jobs/views_owner.h"
 #include "sim/time/timed_query.h"
 #include "storage/partitions.h"
 
@@ -74,12 +75,14 @@ class JobsRun {
     prepare_feeds();
     prepare_owner();
     prepare_branching();
+    prepare_views();
     if (over()) return outcome();
     const auto weather_ns = static_cast<int64_t>(knob("weather_s")) * kSecond;
     for (RandomJob& job : jobs_)
       clients_.submit(std::move(job), static_cast<int64_t>(knobs_.below(static_cast<uint64_t>(weather_ns / 2))));
     if (owner_) owner_->begin();
     if (branching_) branching_->begin();
+    if (views_) views_->begin();
     make_weather();
     faults_.begin(weather_ns);
     run(weather_ns, [] { return false; });
@@ -111,6 +114,7 @@ class JobsRun {
     if (replica_faults_) out.counts.insert(replica_faults_->counts().begin(), replica_faults_->counts().end());
     if (owner_) out.counts.insert(owner_->counts().begin(), owner_->counts().end());
     if (branching_) out.counts.insert(branching_->counts().begin(), branching_->counts().end());
+    if (views_) out.counts.insert(views_->counts().begin(), views_->counts().end());
     return out;
   }
   Verdict& verdict() { return verdict_; }
@@ -156,7 +160,8 @@ class JobsRun {
   }
 
   std::string waits_for() const {
-    return clients_.waits_for() + (owner_ ? owner_->waits_for() : "") + (branching_ ? branching_->waits_for() : "");
+    return clients_.waits_for() + (owner_ ? owner_->waits_for() : "") + (branching_ ? branching_->waits_for() : "") +
+           (views_ ? views_->waits_for() : "");
   }
   bool all_ended() { return cluster_.tasks().living().empty() && waits_for().empty(); }
 
@@ -356,6 +361,15 @@ class JobsRun {
       verdict_.breach(Invariant::kEnds, "the inputs can't be created");
   }
 
+  void prepare_views() {
+    if (workload_.knob("views").high == 0 || over()) return;
+    run(kAnnouncedNs, [] { return false; });  // A job gets a circuit only when all nodes have announced their release.
+    ViewsOwner& owner = views_.emplace(workload_, &world_, &cluster_, &verdict_);
+    cluster_.tasks().observers.push_back(&owner);
+    if (!run(kFormsNs, [&owner] { return owner.is_prepared(); }) && !over())
+      verdict_.breach(Invariant::kEnds, "the inputs can't be created");
+  }
+
   const Weather workload_;
   io::SimWorld world_;
   io::SimRandom knobs_;
@@ -374,6 +388,7 @@ class JobsRun {
   std::deque<Feed> feeds_;
   std::optional<JobOwner> owner_;
   std::optional<BranchingOwner> branching_;
+  std::optional<ViewsOwner> views_;
   bool finished_ = false;
 
   // true: it came about in time.
@@ -384,12 +399,14 @@ class JobsRun {
     while (world_.clock.now_ns() < end_ns && !over()) {
       world_.scheduler.step();
       watch_.check_writers();
+      if (views_) views_->read();
       faults_.steps().look(cluster_.meta().table());
       if (world_.clock.now_ns() < next_look_ns) continue;
       next_look_ns = world_.clock.now_ns() + kLookNs;
       clients_.look();
       if (owner_) owner_->look();
       if (branching_) branching_->look();
+      if (views_) views_->look();
       if (until()) return true;
     }
     return false;

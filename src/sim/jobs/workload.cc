@@ -44,7 +44,8 @@ const WeatherTable& job_weather_table() {
           // With `owners` = 1, a JobOwner runs one more job. It also uses `lines`, `seconds`, `live` and `outage_ms`.
           {"owners", {0, 0}},
           {"branching",
-           {0, 0}},  // With 1, a BranchingOwner runs a job instead. It uses `lines`, `seconds` and `updates`.
+           {0, 0}},           // With 1, a BranchingOwner runs a job instead. It uses `lines`, `seconds` and `updates`.
+          {"views", {0, 0}},  // With 1, a ViewsOwner does. It uses the same knobs.
           {"stops", {0, 0}},
           {"updates", {0, 0}},
           {"outages", {0, 0}},          // Of the database that its programs need.

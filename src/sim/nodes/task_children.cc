@@ -9,7 +9,7 @@
 namespace rs::sim {
 namespace {
 constexpr int kSigkill = 9;
-constexpr int64_t kMostBootNs = 20 * kMillisecond;
+constexpr int64_t kMostBootNs = 20 * kMillisecond, kHeirWaitNs = 10 * kSecond;
 constexpr uint64_t kTaskMemoryBytes = 256u << 20;
 
 // The network of a process, under the eyes of an observer.
@@ -79,31 +79,34 @@ class ChildrenWithFiles final : public io::Children {
 
 // ------------------------------------------------------------------------------------------------ a process
 
-TaskLife::TaskLife(io::SimWire* wire, Place place, const SubmittedJob& job, const TaskStart& start,
-                   const std::vector<TaskObserver*>& observers, std::function<void()> ended)
+TaskLife::TaskLife(io::SimWire* wire, const Place& place, const SubmittedJob& job, const TaskStart& start,
+                   std::unique_ptr<Succession> succession, const std::vector<TaskObserver*>& observers,
+                   std::function<void()> ended)
     : host_(place.host),
       job_(job.id),
       begun_with_(decode_record(start.record).value()),
       number_(start.process),
       incarnation_(start.incarnation),
       ended_(std::move(ended)),
-      process_(wire->world().boot()),
-      children_(std::make_unique<ChildrenWithFiles>(process_.children.get(), &wire->world().disk)) {
+      process_(place.process),
+      children_(std::make_unique<ChildrenWithFiles>(process_->children.get(), &wire->world().disk)) {
   io::NetworkOptions options = task_network(job, start);
-  options.wake = [this] { process_.runner->wake(this); };
-  network_ = std::make_unique<ObservedNetwork>(wire->attach(host_, process_.id, std::move(options), &process_.random),
+  options.wake = [this] { process_->runner->wake(this); };
+  network_ = std::make_unique<ObservedNetwork>(wire->attach(host_, process_->id, std::move(options), &process_->random),
                                                wire->world().processes, *this, observers);
   RS_CHECK(network_->listen(start.listen).ok(), "each incarnation has an endpoint of its own");
-  TaskProcessDeps deps{&wire->world().clock, &process_.random, network_.get(), children_.get(),
-                       io::pid_of(process_.id)};
+  TaskProcessDeps deps{&wire->world().clock, &process_->random, network_.get(), children_.get(),
+                       io::pid_of(process_->id)};
   if (place.has_disk) {
-    deps.directory = process_.directory.get();
+    deps.directory = process_->directory.get();
     deps.default_memory_bytes = kTaskMemoryBytes;
   }
-  StatusOr<std::unique_ptr<TaskProcess>> task = TaskProcess::make(start, deps);
+  if (place.view_files != nullptr)
+    deps.create_view_file = [files = place.view_files, number = incarnation_.value] { return files->create(number); };
+  StatusOr<std::unique_ptr<TaskProcess>> task = TaskProcess::make(start, deps, std::move(succession));
   RS_CHECK(task.ok(), "a node starts what the record names");
   task_ = *std::move(task);
-  process_.runner->start(this, absl::StrCat("task ", job_, ".", incarnation_.value));
+  process_->runner->start(this, absl::StrCat("task ", job_, ".", incarnation_.value));
   for (TaskObserver* observer : observers) observer->boots(*this, job);
 }
 
@@ -125,6 +128,7 @@ class TaskChildren::Handle final : public io::Child {
   }
   StatusOr<size_t> write(std::string_view bytes) override {
     self().start += bytes;
+    if (is_whole_start(self().start)) close_stdin();
     return bytes.size();
   }
   void close_stdin() override {
@@ -184,30 +188,48 @@ void TaskChildren::boot(uint64_t number) {
   const auto found = children_.find(number);
   if (found == children_.end() || found->second.exit.exited) return;  // it was killed before it began
   Task& child = found->second;
-  StatusOr<TaskStart> start = decode_start(child.start);
+  if (child.life || child.start.empty()) return;  // The start of an heir waits in the pipe until its filler has ended.
+  StatusOr<TaskStart> start = decode_start(std::exchange(child.start, ""));
   RS_CHECK(start.ok(), "its node has written all of it");
   StatusOr<SubmittedJob> job = decode_job(start->job);
   RS_CHECK(job.ok(), "its node has read the job");
   scale(&job->graph, start->incarnation);
   start->job = encode_job(*job);
-  const TaskLife::Place place{child.host, have_disks};
-  child.life = std::make_unique<TaskLife>(&wire_, place, *job, *start, observers, [this, number] {
-    after(kMillisecond, [this, number] {  // a process is not destroyed inside its own step
-      const auto ended = children_.find(number);
-      if (ended == children_.end() || !ended->second.life) return;
-      const Status status = ended->second.life->status();
-      for (TaskObserver* observer : observers) observer->leaves(*ended->second.life, status);
-      end(number, {.exited = true, .code = status.ok() ? 0 : 1}, status.ok() ? "" : error_words(status));
-    });
+  if (!child.process) child.process = std::make_shared<io::SimProcess>(wire_.world().boot());
+  const TaskLife::Place place{child.host, child.process, have_disks, view_files};
+  // A process is not destroyed inside its own step.
+  const auto ended = [this, number] { after(kMillisecond, [this, number] { finish_life(number); }); };
+  child.life = std::make_unique<TaskLife>(&wire_, place, *job, *start, std::move(child.succession), observers, ended);
+}
+
+// As in run_task(), a process that has written a fill waits for the start of its heir.
+void TaskChildren::finish_life(uint64_t number) {
+  const auto found = children_.find(number);
+  if (found == children_.end() || !found->second.life) return;
+  Task& child = found->second;
+  const Status status = child.life->status();
+  for (TaskObserver* observer : observers) observer->leaves(*child.life, status);
+  child.succession = child.life->release();
+  if (!child.succession)
+    return end(number, {.exited = true, .code = status.ok() ? 0 : 1}, status.ok() ? "" : error_words(status));
+  child.life.reset();
+  io::SimWorld& world = wire_.world();
+  world.scheduler.post(world.clock.now_ns() + kHeirWaitNs, [this, number, spec = child.succession->spec] {
+    const auto waiting = children_.find(number);
+    if (waiting != children_.end() && waiting->second.succession && waiting->second.succession->spec == spec)
+      end(number, {.exited = true}, "");
   });
+  boot(number);
 }
 
 void TaskChildren::end(uint64_t number, const io::ChildExit& exit, const std::string& last_words) {
   const auto found = children_.find(number);
   if (found == children_.end() || found->second.exit.exited) return;
   Task& child = found->second;
-  if (child.life) wire_.world().crash(child.life->process());
+  if (child.life || child.succession) wire_.world().crash(child.process->id);
   child.life.reset();
+  child.succession.reset();
+  child.process.reset();
   child.exit = exit;
   child.last_words = last_words;
   if (!child.watched) children_.erase(found);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "io/child.h"
+#include "io/memory_sorted_file.h"
 #include "io/sim/wire.h"
 #include "worker/task_process.h"
 
@@ -30,19 +31,23 @@ class TaskLife final : public io::Loop {
  public:
   struct Place {
     io::HostId host;
-    bool has_disk = false;  // It can read the files of its node (H20).
+    std::shared_ptr<io::SimProcess> process;  // An heir shares it with its filler (V11).
+    bool has_disk = false;                    // It can read the files of its node (H20).
+    io::MemorySortedFiles* view_files = nullptr;
   };
   // `ended`: it has nothing more to do.
-  TaskLife(io::SimWire* wire, Place place, const SubmittedJob& job, const TaskStart& start,
-           const std::vector<TaskObserver*>& observers, std::function<void()> ended);
+  TaskLife(io::SimWire* wire, const Place& place, const SubmittedJob& job, const TaskStart& start,
+           std::unique_ptr<Succession> succession, const std::vector<TaskObserver*>& observers,
+           std::function<void()> ended);
   io::Wake step() override;
-  io::ProcessId process() const { return process_.id; }
+  io::ProcessId process() const { return process_->id; }
   io::HostId host() const { return host_; }
   const std::string& job() const { return job_; }
   const JobRecord& begun_with() const { return begun_with_; }  // the job's record as it was then
   ProcessId number() const { return number_; }                 // in its job
   Incarnation incarnation() const { return incarnation_; }
   const Status& status() const { return task_->status(); }
+  std::unique_ptr<Succession> release() { return task_->release(); }
 
  private:
   const io::HostId host_;
@@ -51,7 +56,7 @@ class TaskLife final : public io::Loop {
   const ProcessId number_;
   const Incarnation incarnation_;
   const std::function<void()> ended_;
-  io::SimProcess process_;
+  const std::shared_ptr<io::SimProcess> process_;
   const std::unique_ptr<io::Children> children_;
   std::unique_ptr<io::Network> network_;
   std::unique_ptr<TaskProcess> task_;
@@ -71,13 +76,16 @@ class TaskChildren {
   int64_t most_signal_ns = 1'000'000;                  // until a node's SIGKILL takes effect, at most
   // Changes the graph that a process starts with: small epochs for small inputs, or a stage that differs in each life.
   std::function<void(Graph*, Incarnation)> scale = [](Graph*, Incarnation) {};
-  std::vector<TaskObserver*> observers;  // borrowed
-  bool have_disks = false;               // See TaskLife::Place.
+  std::vector<TaskObserver*> observers;         // borrowed
+  bool have_disks = false;                      // See TaskLife::Place.
+  io::MemorySortedFiles* view_files = nullptr;  // It is borrowed. With it, one job may have views.
 
  private:
   struct Task {  // as long as it runs, or its node looks at it
     io::HostId host;
     std::string start;  // its stdin
+    std::shared_ptr<io::SimProcess> process;
+    std::unique_ptr<Succession> succession;  // It is set between a filler's life and that of its heir.
     std::unique_ptr<TaskLife> life;
     io::ChildExit exit;
     std::string last_words;
@@ -87,6 +95,7 @@ class TaskChildren {
   class OfNode;
   class Handle;
   void boot(uint64_t number);
+  void finish_life(uint64_t number);
   void end(uint64_t number, const io::ChildExit& exit, const std::string& last_words);
   void after(int64_t most_ns, std::function<void()> event);
 
