@@ -11,7 +11,6 @@
 #include "connectors/joined_source.h"
 #include "connectors/registry.h"
 #include "connectors/stream/keyed_sink.h"
-#include "connectors/stream/shipper.h"
 #include "connectors/table_shape.h"
 #include "engine/time/time_paths.h"
 
@@ -37,20 +36,31 @@ std::vector<std::pair<ExternalEnd, SinkContent>> tables_committed_by(const Graph
 }
 }  // namespace
 
+JobConnectors::JobConnectors(const Graph* graph, ClusterAccess cluster) : graph_(*graph), cluster_(std::move(cluster)) {
+  for (uint32_t id = 0; id < graph_.tasks.size(); ++id)
+    if (const TaskSpec& task = graph_.tasks[id]; keeps_backlog(task) && task.sink->connector == kStreamSink.scheme)
+      shipped_backlogs_.try_emplace(TaskId(id));
+}
+
 std::unique_ptr<Source> JobConnectors::open_source(const SourceContext& context) {
   const auto open = [this](const SourceContext& input) -> std::unique_ptr<Source> {
     if (backfill_of_input(input) == nullptr) return open_input(input);
     return std::make_unique<BackfillSource>(input, std::bind_front(&JobConnectors::open_input, this));
   };
   std::unique_ptr<Source> source = graph_.inputs() > 1 ? std::make_unique<JoinedSource>(context, open) : open(context);
-  if (!reports_to_streams(graph_, source->traits()) || context.task != TaskId(0)) return source;
-  for (const TaskSpec& task : graph_.tasks) {
+  if (context.task != TaskId(0)) return source;
+  const bool reports = reports_to_streams(graph_, source->traits());
+  for (auto& [id, backlog] : shipped_backlogs_) backlog.is_announced.set(reports ? 0 : 1);
+  for (uint32_t id = 0; reports && id < graph_.tasks.size(); ++id) {
+    const TaskSpec& task = graph_.tasks[id];
     if (!task.sink || task.sink->mode != SinkMode::kToken || task.sink->connector != kStreamSink.scheme) continue;
     if (!begins_group(task)) continue;
     const storage::ReportShipper report{.target = output_stream(*task.sink),
                                         .label = cluster_.label.substr(0, storage::kMaxLabelBytes),
                                         .temporary = cluster_.temporary};
-    source = shipper_source(std::move(source), report, context, cluster_.storage, partition_paths(graph_, task));
+    const auto backlog = shipped_backlogs_.find(TaskId(id));
+    source = shipper_source(std::move(source), report, context, cluster_.storage, partition_paths(graph_, task),
+                            backlog != shipped_backlogs_.end() ? &backlog->second : nullptr);
   }
   return source;
 }
@@ -108,6 +118,18 @@ bool JobConnectors::has_own_task(TaskId task) const {
   return external_sink(task) != nullptr && delivers_later(graph_.tasks[task.value]);
 }
 bool JobConnectors::may_rewind(TaskId task) const { return external_sink(task) != nullptr; }
+
+bool JobConnectors::awaits_announcement(TaskId task) const {
+  const auto backlog = shipped_backlogs_.find(task);
+  return backlog != shipped_backlogs_.end() && backlog->second.is_announced.get() == 0;
+}
+
+void JobConnectors::note_backlog(TaskId task, Epoch logged, Epoch delivered) {
+  const auto backlog = shipped_backlogs_.find(task);
+  if (backlog == shipped_backlogs_.end()) return;
+  backlog->second.delivered.set(delivered.value);
+  backlog->second.after_logged.set(logged.value + 1);
+}
 
 ExternalSinkContext JobConnectors::external_context(TaskId task, Incarnation self, std::function<void()> woken) const {
   RS_CHECK(cluster_.external.threads != nullptr && cluster_.clock != nullptr, "the job can reach other systems");

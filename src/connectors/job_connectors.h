@@ -1,12 +1,14 @@
 // Opens the source and the sinks of one graph by their descriptors. Whoever runs tasks puts one into their TaskWorld.
 #pragma once
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "connectors/connector.h"
 #include "connectors/external/external.h"
+#include "connectors/stream/shipper.h"
 #include "engine/task/transport.h"
 
 namespace rs {
@@ -28,8 +30,7 @@ struct ClusterAccess {
 
 class JobConnectors final : public Connectors, public SinkStore {
  public:
-  explicit JobConnectors(const Graph* graph, ClusterAccess cluster = {})
-      : graph_(*graph), cluster_(std::move(cluster)) {}
+  explicit JobConnectors(const Graph* graph, ClusterAccess cluster = {});
 
   std::unique_ptr<Source> open_source(const SourceContext& context) override;
   std::unique_ptr<Task> make_local_sink(TaskId id, Incarnation self, const TaskWorld& world,
@@ -38,6 +39,8 @@ class JobConnectors final : public Connectors, public SinkStore {
                              std::function<void()> woken) override;
   bool has_own_task(TaskId task) const override;
   bool may_rewind(TaskId task) const override;
+  bool awaits_announcement(TaskId task) const override;
+  void note_backlog(TaskId task, Epoch logged, Epoch delivered) override;
 
  private:
   const ExternalSink* external_sink(TaskId task) const;  // Null for other sinks.
@@ -46,6 +49,7 @@ class JobConnectors final : public Connectors, public SinkStore {
 
   const Graph& graph_;
   const ClusterAccess cluster_;
+  std::map<TaskId, ShippedBacklog> shipped_backlogs_;  // Its keys never change, so all threads may read them.
 };
 
 // True if this version has the connectors that a stored graph names, and all of them can run on a cluster.

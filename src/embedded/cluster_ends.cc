@@ -124,7 +124,7 @@ StatusOr<ClusterEnds::Clients> ClusterEnds::connect_job(const JobPlan& plan, con
   Clients clients;
   if (reaches_cluster(options_.job) || std::ranges::any_of(plan.segments, has_ends_in_cluster)) {
     RS_ASSIGN_OR_RETURN(queue, ClusterQueue::start(options_.connect, &clock_));
-    world->report_outage = [this, reached = queue.get()] { reached->report_outage(watch_); };
+    world->report_outage = [this, reached = queue.get()] { return reached->report_outage(watch_); };
     clients.cluster = std::move(queue);
   }
   if (std::ranges::any_of(plan.segments, has_external_ends)) clients.threads = io::real_call_threads();

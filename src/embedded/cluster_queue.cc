@@ -129,7 +129,7 @@ std::unique_ptr<PendingReply> ClusterQueue::send(storage::Request request, std::
   return std::make_unique<Pending>(&mutex_, std::move(entry));
 }
 
-void ClusterQueue::report_outage(const RunWatch& watch) {
+std::string ClusterQueue::report_outage(const RunWatch& watch) {
   std::string trouble;
   {
     const std::lock_guard lock(mutex_);
@@ -138,7 +138,8 @@ void ClusterQueue::report_outage(const RunWatch& watch) {
         trouble = worker->trouble;
   }
   const bool waits = !trouble.empty();
-  if (waits == std::exchange(reported_, waits) || !watch.note) return;
-  watch.note(waits ? "waiting for the cluster: " + trouble : "the cluster is responding again");
+  if (waits != std::exchange(reported_, waits) && watch.note)
+    watch.note(waits ? "waiting for the cluster: " + trouble : "the cluster is responding again");
+  return trouble;
 }
 }  // namespace rs

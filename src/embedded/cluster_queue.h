@@ -20,7 +20,8 @@ class ClusterQueue final : public StorageClient {
 
   std::unique_ptr<PendingReply> send(storage::Request request, std::function<void()> woken) override;
   // Tells the user once when the job begins to wait for the cluster, and once when it continues. One thread calls it.
-  void report_outage(const RunWatch& watch);
+  // Returns why it waits, or an empty string.
+  std::string report_outage(const RunWatch& watch);
 
  private:
   struct Entry;

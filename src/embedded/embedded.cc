@@ -274,7 +274,7 @@ io::Wake EmbeddedJob::step() {
   show_tasks();
   if (stopping_) return {io::Wake::Kind::kDone};
   if (now >= next_progress_ns_) {
-    if (world_.report_outage) world_.report_outage();
+    if (world_.report_outage) cluster_outage_ = world_.report_outage();
     if (watch_.warn) check_time();
     if (watch_.progress && !published_) watch_.progress(progress());
     next_progress_ns_ = now + kProgressNs;
@@ -446,6 +446,9 @@ void EmbeddedJob::show_tasks() const {
     if (i < plan_.programs.size()) segment.program = plan_.programs[i].stage;
     view.segments.push_back(std::move(segment));
   }
+  const std::vector<TaskSpec>& tasks = plan_.segments[0].tasks;
+  for (uint32_t id = 0; id < tasks.size() && !cluster_outage_.empty(); ++id)
+    if (keeps_backlog(tasks[id]) && !rejects_rows(tasks[id])) view.segments[0].outages[TaskId(id)] = cluster_outage_;
   for (const auto& [task, outage] : outages_) view.segments[task.first].outages[task.second] = outage;
   if (output_ != nullptr) watch_.inspect(view);
   if (watch_.observe) watch_.observe(view);

@@ -43,8 +43,9 @@ struct EmbeddedWorld {
   std::function<void()> before_publishing = nullptr;  // Called before the job's files take their names.
   ClusterAccess cluster = {};
   RetryTime retry = {};
-  const JobSpec* job = nullptr;                   // For RunWatch::inspect.
-  std::function<void()> report_outage = nullptr;  // Called now and then on the thread that may write notes.
+  const JobSpec* job = nullptr;  // For RunWatch::inspect.
+  // It is called now and then on the thread that may write notes, and returns why the cluster is away, if it is.
+  std::function<std::string()> report_outage = nullptr;
 };
 
 // The scratch space and the share of the memory for each task of the plan.
@@ -110,6 +111,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   TimeWarnings time_warnings_;
   std::vector<std::string> warnings_;
   std::map<std::pair<size_t, TaskId>, std::string> outages_;  // By segment and task: why it waits for a server.
+  std::string cluster_outage_;                                // See EmbeddedWorld::report_outage.
   RunEnd end_ = RunEnd::kFinished;
   bool stopping_ = false, drained_ = false, settled_ = false, stopped_between_epochs_ = false;
   int64_t tell_stopping_ns_ = INT64_MAX;

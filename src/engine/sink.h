@@ -80,5 +80,10 @@ class SinkStore {
   virtual bool has_own_task(TaskId /*task*/) const { return false; }
   // True if the output may be restored from a backup. Its token then counts fewer tuples than the task's log (E10).
   virtual bool may_rewind(TaskId /*task*/) const { return false; }
+
+  // A stream's readers follow the source's reports, which must not overtake a backlog (I5). Any thread may call these.
+  virtual bool awaits_announcement(TaskId /*task*/) const { return false; }  // If true, the sink must not append.
+  // The backlog has taken all epochs through `logged`, and the output has those through `delivered`.
+  virtual void note_backlog(TaskId /*task*/, Epoch /*logged*/, Epoch /*delivered*/) {}
 };
 }  // namespace rs

@@ -265,7 +265,8 @@ StatusOr<std::vector<std::optional<uint32_t>>> continue_stages(const RestoredJob
   for (size_t group = 0; group < starts.size(); ++group) {
     std::optional<uint32_t>& origin = change->groups[group];
     const bool has_backlog = origin && keeps_backlog(old.graph.tasks[group_starts(old.graph)[*origin].value]);
-    if (graph->tasks[starts[group].value].sink && !has_backlog) origin.reset();
+    const TaskSpec& task = graph->tasks[starts[group].value];
+    if (task.sink && !(has_backlog && keeps_backlog(task))) origin.reset();
   }
   return std::move(change->groups);
 }

@@ -134,19 +134,20 @@ std::string output_label(const SinkSpec& sink) {
   return sink.is_stdout() ? "standard output" : sink.scheme + ":" + sink.path;
 }
 
-// The output of such a sink may have got some of these rows just before the job stopped.
-StatusOr<bool> has_waiting_rows(const Snapshot& snapshot) {
+// Returns the sinks in whose backlogs the snapshot has rows.
+StatusOr<std::vector<const TaskSpec*>> sinks_with_waiting_rows(const Snapshot& snapshot) {
   std::map<uint32_t, std::vector<std::string>> backlogs;
   for (const LogPart& part : snapshot.job.logs) {
     if (!keeps_backlog(snapshot.job.graph.tasks.at(part.task))) continue;
     RS_ASSIGN_OR_RETURN(bytes, snapshot.read(part.name));
     backlogs[part.task].push_back(std::move(bytes));
   }
+  std::vector<const TaskSpec*> sinks;
   for (const auto& [task, parts] : backlogs) {
     RS_ASSIGN_OR_RETURN(rows, waiting_rows(parts));
-    if (rows > 0) return true;
+    if (rows > 0) sinks.push_back(&snapshot.job.graph.tasks[task]);
   }
-  return false;
+  return sinks;
 }
 
 Status output_advanced(const Snapshot& snapshot, const SinkSpec& sink, const std::string& how) {
@@ -161,8 +162,11 @@ Status output_advanced(const Snapshot& snapshot, const SinkSpec& sink, const std
 StatusOr<std::vector<std::optional<uint64_t>>> measure_outputs(const JobEnds& ends) {
   std::vector<std::optional<uint64_t>> sizes;
   for (const uint32_t branch : ends.job.sinks()) {
-    RS_ASSIGN_OR_RETURN(size, measure_output(ends.job.sink_of(branch), ends));
-    sizes.push_back(size);
+    const StatusOr<std::optional<uint64_t>> size = measure_output(ends.job.sink_of(branch), ends);
+    const bool may_be_down = storage::is_transient(size.status()) && ends.job.any_sink(&SinkSpec::is_view) &&
+                             !ends.job.sink_of(branch).is_external();  // See I5.
+    if (!may_be_down) RS_RETURN_IF_ERROR(size.status());
+    sizes.push_back(size.value_or(std::nullopt));
   }
   return sizes;
 }
@@ -217,12 +221,21 @@ Status check_same_inputs(const Snapshot& snapshot, const JobEnds& ends) {
                           "add --restart-input to keep the state and read this cluster's input as a new job would");
 }
 
+Status check_backlogs_fit_cluster(const Snapshot& snapshot) {
+  RS_ASSIGN_OR_RETURN(waiting, sinks_with_waiting_rows(snapshot));
+  const auto sink = std::ranges::find_if(waiting, [](const TaskSpec* task) { return !rejects_rows(*task); });
+  if (sink == waiting.end()) return Ok();
+  return snapshot_refused("rows are waiting for " + (*sink)->sink->connector + ":" + (*sink)->sink->path +
+                              ", and a job on a cluster keeps no backlog for that sink",
+                          "continue the snapshot with --state until the sink has them, and then take another one");
+}
+
 StatusOr<std::vector<std::string>> check_outputs_unchanged(const Snapshot& snapshot, const JobEnds& ends,
                                                            bool may_repeat) {
   RS_ASSIGN_OR_RETURN(sizes, measure_outputs(ends));
   if (sizes.size() != snapshot.outputs.size())
     return snapshot_refused("this job has other branches than the snapshot's job", "continue the job as it was");
-  RS_ASSIGN_OR_RETURN(has_backlog, has_waiting_rows(snapshot));
+  RS_ASSIGN_OR_RETURN(waiting, sinks_with_waiting_rows(snapshot));
   std::vector<std::string> warnings;
   for (size_t i = 0; i < sizes.size(); ++i) {
     const SinkSpec& sink = ends.job.sink_of(ends.job.sinks()[i]);
@@ -230,7 +243,9 @@ StatusOr<std::vector<std::string>> check_outputs_unchanged(const Snapshot& snaps
     if (now == 0U && (before != 0U || sink.is_stdout()))
       warnings.push_back(output_label(sink) + " is empty, and gets only the rows after the snapshot of " +
                          snapshot.taken);
-    const bool was_behind = has_backlog && sink.is_external() && sink.connector().rejects_rows && now.has_value();
+    // Its output may have got some of those rows just before the job stopped.
+    const auto has_scheme = [&sink](const TaskSpec* task) { return task->sink->connector == sink.scheme; };
+    const bool was_behind = now.has_value() && std::ranges::any_of(waiting, has_scheme);
     if (now == 0U || (snapshot.is_exact && now == before && !was_behind)) continue;
     const std::string how =
         now && before && *now < *before

@@ -25,6 +25,8 @@ StatusOr<std::vector<InputHead>> checksum_heads(const JobEnds& ends, const Graph
 
 // Fails if a file, or a live input in the cluster, is not the one that the snapshot's job read.
 Status check_same_inputs(const Snapshot& snapshot, const JobEnds& ends);
+// Fails if rows are waiting for a stream or a file, which only a job in one process can deliver (I5).
+Status check_backlogs_fit_cluster(const Snapshot& snapshot);
 // Fails with kOutputAdvanced if the job could repeat rows, unless `may_repeat`. Returns warnings.
 StatusOr<std::vector<std::string>> check_outputs_unchanged(const Snapshot& snapshot, const JobEnds& ends,
                                                            bool may_repeat);

@@ -112,6 +112,7 @@ StatusOr<std::shared_ptr<Snapshot>> prepare_restore(bool for_cluster, const Cons
   RS_RETURN_IF_ERROR(check_restore_options(for_cluster, *options));
   if (options->from_snapshot.empty()) return nullptr;
   RS_ASSIGN_OR_RETURN(snapshot, open_snapshot(options->from_snapshot, directory));
+  if (for_cluster) RS_RETURN_IF_ERROR(check_backlogs_fit_cluster(snapshot));
   if (options->restart_input) RS_RETURN_IF_ERROR(forget_positions(&snapshot));
   if (options->words.empty()) options->words = {snapshot.text};
   for (const char* name : kInheritedOptions) {

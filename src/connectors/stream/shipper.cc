@@ -23,11 +23,12 @@ constexpr int64_t kNewLogNs =
 class ShipperSource final : public Source {
  public:
   ShipperSource(std::unique_ptr<Source> logs, storage::ReportShipper report, const SourceContext& context,
-                StorageClient* client, PartitionPaths paths)
+                StorageClient* client, PartitionPaths paths, ShippedBacklog* backlog)
       : logs_(std::move(logs)),
         report_(std::move(report)),
         context_(context),
         client_(*client),
+        backlog_(backlog),
         paths_(std::move(paths)) {
     if (paths_.has_results) add_log(std::string(kResultsName));
     for (uint32_t input = 0; input < context.graph.inputs() && is_finite_; ++input)
@@ -43,24 +44,22 @@ class ShipperSource final : public Source {
   }
 
   StatusOr<int64_t> discover() override {
-    RS_ASSIGN_OR_RETURN(next_ns, logs_->discover());
-    const int64_t now_ns = context_.clock->now_ns();
-    if (const auto reply = take_reply<storage::Range>(&reporting_)) take_outcome(reply->status(), now_ns);
-    find_new_logs();
-    if (reporting_ && reporting_->is_repeated() && (rest_ns(now_ns) < 0 || !logs_are_complete())) reporting_.reset();
-    if (reporting_) return next_ns;
-    if (now_ns >= report_ns_ || reported_logs_ < found_logs_) send_report(now_ns);
-    return std::min(next_ns, report_ns_);
+    StatusOr<int64_t> next_ns = logs_->discover();
+    if (next_ns.ok()) next_ns = std::min(*next_ns, report());
+    if (backlog_ != nullptr) backlog_->is_announced.set(announced_logs_ == found_logs_ || !next_ns.ok() ? 1 : 0);
+    return next_ns;
   }
 
   StatusOr<Offer> poll(const Demand& demand) override {
-    if (announced_logs_ < found_logs_ && !is_within_batch()) return Offer{.kind = Offer::Kind::kWait};
+    if (announced_logs_ < found_logs_ && backlog_ == nullptr && !is_within_batch())
+      return Offer{.kind = Offer::Kind::kWait};
     RS_ASSIGN_OR_RETURN(offer, logs_->poll(demand));
     if (offer.kind == Offer::Kind::kSplit) {
       ++offered_;
       if (reporting_ && reporting_->is_repeated()) reporting_.reset();
     } else if (!goal_ && !caught_up_ && has_read_all()) {
       goal_ = offered_;
+      goal_epoch_.reset();
       check_goal();
     }
     return offer;
@@ -107,6 +106,18 @@ class ShipperSource final : public Source {
   std::string place(const Split& split, const Fault& fault) override { return logs_->place(split, fault); }
 
  private:
+  // Returns when the next report is due, or kNever while one is in flight.
+  int64_t report() {
+    const int64_t now_ns = context_.clock->now_ns();
+    if (const auto reply = take_reply<storage::Range>(&reporting_)) take_outcome(reply->status(), now_ns);
+    find_new_logs();
+    check_goal();
+    if (reporting_ && reporting_->is_repeated() && (rest_ns(now_ns) < 0 || !logs_are_complete())) reporting_.reset();
+    if (reporting_) return kNever;
+    if (now_ns >= report_ns_ || reported_logs_ < found_logs_) send_report(now_ns);
+    return report_ns_;
+  }
+
   void add_log(const std::string& name) {
     found_logs_ += new_until_ns_.emplace(storage::stored_log_name(name), kNever).second ? 1 : 0;
   }
@@ -195,6 +206,10 @@ class ShipperSource final : public Source {
 
   void check_goal() {
     if (!goal_ || acknowledged_ < *goal_) return;
+    if (backlog_ != nullptr) {
+      if (!goal_epoch_ && backlog_->after_logged.get() != 0) goal_epoch_ = backlog_->after_logged.get() - 1;
+      if (!goal_epoch_ || backlog_->delivered.get() < *goal_epoch_) return;
+    }
     caught_up_ = true;
     goal_.reset();
   }
@@ -203,6 +218,7 @@ class ShipperSource final : public Source {
   storage::ReportShipper report_;
   const SourceContext context_;
   StorageClient& client_;
+  ShippedBacklog* const backlog_;
   const bool is_finite_ = !has_endless_input(context_.graph);
   std::unique_ptr<PendingReply> reporting_;
   int64_t report_ns_ = 0;
@@ -219,6 +235,7 @@ class ShipperSource final : public Source {
   // when the logs had no more are acknowledged.
   uint64_t offered_ = 0, acknowledged_ = 0;  // Numbers of splits.
   std::optional<uint64_t> goal_;
+  std::optional<uint64_t> goal_epoch_;  // A backlog acknowledges early, so it must also have delivered this epoch.
   int64_t next_known_ns_ = INT64_MIN;
   bool caught_up_ = false;  // Since the last report.
 };
@@ -232,8 +249,10 @@ bool reports_to_streams(const Graph& graph, const SourceTraits& source) {
 }
 
 std::unique_ptr<Source> shipper_source(std::unique_ptr<Source> logs, storage::ReportShipper report,
-                                       const SourceContext& context, StorageClient* client, PartitionPaths paths) {
+                                       const SourceContext& context, StorageClient* client, PartitionPaths paths,
+                                       ShippedBacklog* backlog) {
   RS_CHECK(client != nullptr, "the pacer can reach the stream");
-  return std::make_unique<ShipperSource>(std::move(logs), std::move(report), context, client, std::move(paths));
+  return std::make_unique<ShipperSource>(std::move(logs), std::move(report), context, client, std::move(paths),
+                                         backlog);
 }
 }  // namespace rs

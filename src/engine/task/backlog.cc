@@ -10,6 +10,7 @@
 namespace rs {
 namespace {
 constexpr char kPieceEntry = 'P', kDeliveryEntry = 'D';
+constexpr uint8_t kInexactPlace = 1, kExactPlace = 2, kLogAndWatermark = 4;
 constexpr uint64_t kPieceOverheadBytes = 256;
 constexpr size_t kBacklogStepBytes = 1U << 20;
 
@@ -20,10 +21,16 @@ std::string Backlog::piece_entry(const Piece& piece, std::string_view lines) {
   std::string entry(1, kPieceEntry);
   for (const uint64_t number : {piece.epoch.value, piece.number, piece.rows}) put_varint(&entry, number);
   put_fixed(&entry, piece.time_ns);
-  entry.push_back(piece.place ? piece.place->exact ? '\2' : '\1' : '\0');
+  const bool has_log_or_watermark = !piece.log.empty() || piece.watermark != kNoWatermark;
+  const uint8_t place = !piece.place ? 0 : piece.place->exact ? kExactPlace : kInexactPlace;
+  entry.push_back(static_cast<char>(place | (has_log_or_watermark ? kLogAndWatermark : 0)));
   if (piece.place) {
     put_string(&entry, piece.place->input);
     put_varint(&entry, piece.place->offset);
+  }
+  if (has_log_or_watermark) {
+    put_string(&entry, piece.log);
+    put_fixed(&entry, piece.watermark);
   }
   return entry.append(lines);
 }
@@ -61,8 +68,13 @@ Status Backlog::fold(std::string_view payload) {
   Piece piece{.epoch = Epoch(in.varint()), .number = in.varint()};
   piece.rows = in.varint();
   piece.time_ns = in.fixed<int64_t>();
-  if (const auto place = in.fixed<uint8_t>(); place != 0)
-    piece.place = InputPlace{std::string(in.string()), in.varint(), place == 2};
+  const auto flags = in.fixed<uint8_t>();
+  if ((flags & (kInexactPlace | kExactPlace)) != 0)
+    piece.place = InputPlace{std::string(in.string()), in.varint(), (flags & kExactPlace) != 0};
+  if ((flags & kLogAndWatermark) != 0) {
+    piece.log = in.string();
+    piece.watermark = in.fixed<int64_t>();
+  }
   if (!in.ok() || kind != kPieceEntry || piece.epoch.value == 0) return damaged_backlog();
 
   auto place = std::ranges::lower_bound(pieces_, piece.end(), {}, &Piece::end);

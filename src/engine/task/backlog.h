@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "base/watermark.h"
 #include "engine/aggregate.h"
 #include "engine/task/chunk.h"
 
@@ -26,6 +27,8 @@ class Backlog final : public AggregateState {
     int64_t time_ns = 0;  // Of its epoch.
     uint64_t rows = 0;
     std::optional<InputPlace> place = {};
+    std::string log = {};              // See Sink::set_log().
+    int64_t watermark = kNoWatermark;  // At the end of its epoch.
     StoredPtr lines = {};
     Position end() const { return {Epoch(epoch.value - 1), number + 1}; }
   };

@@ -8,17 +8,19 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/hash.h"
+#include "base/rules.h"
 #include "base/variants.h"
 #include "engine/errors/rejected_rows.h"
 #include "engine/log/task_log.h"
 #include "engine/task/lost_commits.h"
+#include "engine/task/packed_output.h"
 #include "engine/task/sink_failure.h"
 
 namespace rs {
 namespace {
 constexpr size_t kBacklogAppendsAtOnce = 8;
 constexpr uint64_t kBacklogPartBytes = 32U << 20;
-constexpr int64_t kDrainPatienceNs = 2 * kSecond;
+constexpr int64_t kDrainPatienceNs = 2 * kSecond, kAnnouncementPollNs = 20 * kMillisecond;
 
 std::string origin_in_piece(const Backlog::Piece& piece, uint64_t begin) {
   if (!piece.place) return absl::StrCat("epoch ", piece.epoch.value);
@@ -61,12 +63,23 @@ Status BacklogSink::log_piece(const Backlog::Piece& piece, std::string_view line
   return backlog_.fold(*changes_.back().payload);
 }
 
+void BacklogSink::begin_epoch(const ClosedEpoch& closed) {
+  const std::optional<int64_t> ceiling = closed.status.lowest_ceiling();
+  next_results_ = {closed.final ? kNoWatermark : ceiling.value_or(closed.progress.left)};
+  if (ceiling)
+    next_results_.has_open_windows = std::ranges::any_of(closed.status.partitions, &PartitionStatus::keeps_ceiling);
+}
+
 StatusOr<bool> BacklogSink::run(const ClosedEpoch& closed, io::Wake* /*wake*/) {
   if (next_.epoch != closed.epoch) next_ = {closed.epoch};
-  for (const Chunk& chunk : std::exchange(input_, {}))
-    if (chunk.bytes() > 0)
-      RS_RETURN_IF_ERROR(
-          log_piece({closed.epoch, next_.pieces++, closed.time_ns, chunk.tuples, chunk.place}, *chunk.payload));
+  for (const Chunk& chunk : std::exchange(input_, {})) {
+    if (chunk.bytes() == 0) continue;
+    const bool has_log = host_.graph.sink_keeps_logs && chunk.place;
+    std::string log = chunk.partition ? chunk.partition->name : has_log ? chunk.place->input : "";
+    RS_RETURN_IF_ERROR(log_piece({closed.epoch, next_.pieces++, closed.time_ns, chunk.tuples, chunk.place,
+                                  std::move(log), next_results_.watermark},
+                                 *chunk.payload));
+  }
   RS_RETURN_IF_ERROR(set_aside_rejected(closed.epoch));
   if (std::exchange(has_unlogged_delivery_, false))
     changes_.push_back({.kind = PayloadKind::kEntries,
@@ -105,6 +118,7 @@ Status BacklogSink::note_durable() {
   awaits_commit_ = false;
   logged_through_ = logging_through_;
   next_ = {};
+  results_ = next_results_;
   report();
   return Ok();
 }
@@ -114,6 +128,7 @@ StatusOr<int64_t> BacklogSink::deliver() {
   if (sink_ == nullptr && now_ns >= reopen_ns_) {
     last_token_.clear();
     sink_ = host_.world.sinks->open(host_.id, host_.self, spec().path, &last_token_, host_.woken);
+    sink_ = with_packing(packing_of_sink(spec(), host_.graph.rules()), std::move(sink_), &last_token_, host_.spool);
     if (host_.quarantine != nullptr) sink_->find_all_rejected();
   }
   int64_t timer_ns = kNever;
@@ -123,6 +138,8 @@ StatusOr<int64_t> BacklogSink::deliver() {
   if (!stepped.ok()) close_after_failure(stepped, now_ns);
   report();
   if (sink_ == nullptr) return reopen_ns_;
+  if (!is_empty() && host_.world.sinks->awaits_announcement(host_.id))
+    timer_ns = std::min(timer_ns, now_ns + kAnnouncementPollNs);
   const int64_t left_ns = is_empty() ? 0 : patience_ns();
   return left_ns > 0 ? std::min(timer_ns, now_ns + left_ns) : timer_ns;
 }
@@ -141,6 +158,8 @@ void BacklogSink::close_after_failure(const Status& why, int64_t now_ns) {
 
 Status BacklogSink::step_output(int64_t* timer_ns) {
   for (bool has_appended = true; std::exchange(has_appended, false);) {
+    if (is_open_)
+      sink_->report_results(results_.watermark, has_pieces_to_append() ? std::nullopt : results_.has_open_windows);
     const int64_t wanted_ns = sink_->step();
     Status status = sink_->status();
     if (!is_open_ && absl::IsUnavailable(status)) return Ok();
@@ -206,32 +225,42 @@ Status BacklogSink::take_rejected() {
   return Ok();
 }
 
-// An append is one epoch, or a part of one if the output limits its size. Returns false if none can be made now.
-StatusOr<bool> BacklogSink::append_next() {
-  const std::deque<Backlog::Piece>& pieces = backlog_.pieces();
-  size_t next = 0;
-  uint64_t rows = backlog_.delivery().writer == writer_ ? backlog_.delivery().rows : 0;
-  for (const Append& append : appends_) {
-    next += append.pieces;
-    rows += append.rows;
-  }
-  if (next == pieces.size() || pieces[next].epoch == next_.epoch || appends_.size() >= kBacklogAppendsAtOnce ||
-      has_rejected_rows() || awaits_commit_ || sink_->is_congested())
-    return false;
+size_t BacklogSink::appended_pieces() const {
+  size_t pieces = 0;
+  for (const Append& append : appends_) pieces += append.pieces;
+  return pieces;
+}
 
+bool BacklogSink::has_pieces_to_append() const {
+  const size_t next = appended_pieces();
+  return next < backlog_.pieces().size() && backlog_.pieces()[next].epoch != next_.epoch;
+}
+
+// An append is one epoch, or a part of one that the output could not take whole. Returns false if none can be made now.
+StatusOr<bool> BacklogSink::append_next() {
+  if (!has_pieces_to_append() || appends_.size() >= kBacklogAppendsAtOnce || has_rejected_rows() || awaits_commit_ ||
+      sink_->is_congested() || host_.world.sinks->awaits_announcement(host_.id))
+    return false;
+  const std::deque<Backlog::Piece>& pieces = backlog_.pieces();
+  size_t next = appended_pieces(), end = next;
+  uint64_t rest_bytes = 0;
+  for (; end < pieces.size() && pieces[end].epoch == pieces[next].epoch; ++end) rest_bytes += pieces[end].lines->size();
   const uint64_t most = sink_->most_append_bytes(),
-                 limit = most == UINT64_MAX ? most : std::min(most, kBacklogPartBytes);
-  const Epoch epoch = pieces[next].epoch;
-  const auto continues = [&] { return next < pieces.size() && pieces[next].epoch == epoch; };
+                 limit = rest_bytes <= most ? most : std::min(most, kBacklogPartBytes);
   Append append;
-  for (uint64_t bytes = 0; continues() && bytes < limit; ++next, ++append.pieces) {
+  for (uint64_t bytes = 0; next < end && bytes < limit; ++next, ++append.pieces) {
+    sink_->set_log(pieces[next].log);
     RS_RETURN_IF_ERROR(sink_->write_stored(pieces[next].lines));
     bytes += pieces[next].lines->size();
     append.rows += pieces[next].rows;
   }
-  append.end = continues() ? pieces[next - 1].end() : Backlog::Position{epoch};
-  sink_->append(encode_token({rows + append.rows, {.last = append.end.epoch}, {append.end.pieces}}), {});
+  const Backlog::Piece& last = pieces[next - 1];
+  append.end = next < end ? last.end() : Backlog::Position{last.epoch};
+  if (next == end && last.watermark != kNoWatermark) sink_->set_watermark(last.watermark);
   appends_.push_back(append);
+  uint64_t rows = backlog_.delivery().writer == writer_ ? backlog_.delivery().rows : 0;
+  for (const Append& each : appends_) rows += each.rows;
+  sink_->append(encode_token({rows, {.last = append.end.epoch}, {append.end.pieces}}), {});
   return true;
 }
 
@@ -239,6 +268,8 @@ void BacklogSink::report() const {
   TaskCounters& counters = *host_.counters;
   counters.tuples_out.set(backlog_.delivery().rows);
   counters.state_keys.set(backlog_.keys());
+  host_.world.sinks->note_backlog(host_.id, is_empty() ? Epoch(0) : backlog_.pieces().back().epoch,
+                                  is_empty() ? Epoch(UINT64_MAX) : backlog_.pieces().front().end().epoch);
   const int64_t age_ns = is_empty() ? 0 : host_.world.clock->wall_ns() - backlog_.pieces().front().time_ns;
   counters.symptoms.set_backlog({.rows = backlog_.keys(), .is_full = is_full(), .failure = failure_},
                                 host_.world.clock->now_ns() - age_ns);

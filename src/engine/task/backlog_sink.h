@@ -3,6 +3,7 @@
 #pragma once
 #include <deque>
 #include <map>
+#include <optional>
 
 #include "engine/sink.h"
 #include "engine/task/backlog.h"
@@ -29,6 +30,7 @@ class BacklogSink final : public StatefulOperator {
   // Moves rows to the output, and returns when it wants the next call, or kNever. It fails only if another process has
   // taken over. REQUIRES: the state has been recovered, and neither an epoch nor a snapshot is being written.
   StatusOr<int64_t> deliver();
+  void begin_epoch(const ClosedEpoch& closed);  // It precedes the first part of that epoch.
   void begin_drain() { is_draining_ = true; }
 
   bool is_full() const;  // The task must close no further epoch. A drain lifts the limit, so that it can end.
@@ -63,11 +65,18 @@ class BacklogSink final : public StatefulOperator {
     std::string text;              // What the quarantine gets.
   };
 
+  struct Results {  // See Sink::report_results().
+    int64_t watermark = kNoWatermark;
+    std::optional<bool> has_open_windows = {};
+  };
+
   const SinkSpecPhysical& spec() const { return host_.graph.tasks[host_.id.value].sink.value(); }
   Status step_output(int64_t* timer_ns);
   Status take_token();
   void take_commits();
   Status take_rejected();
+  size_t appended_pieces() const;
+  bool has_pieces_to_append() const;  // Only durable ones count.
   StatusOr<bool> append_next();
   void close_after_failure(const Status& why, int64_t now_ns);
   void note_delivery(const Backlog::Delivery& delivery);
@@ -81,10 +90,11 @@ class BacklogSink final : public StatefulOperator {
   const int64_t started_ns_;
   Backlog backlog_;
   std::vector<Chunk> input_, changes_;
-  Backlog::Position next_;      // The epoch whose commit is not durable yet, if any, and the number of its pieces.
-  bool awaits_commit_ = false;  // That commit removes rejected rows.
-  Epoch logging_through_;       // The output has all epochs up to here, according to the last commit.
-  Epoch logged_through_;        // The same, according to the last durable one.
+  Backlog::Position next_;          // The epoch whose commit is not durable yet, if any, and the number of its pieces.
+  bool awaits_commit_ = false;      // That commit removes rejected rows.
+  Epoch logging_through_;           // The output has all epochs up to here, according to the last commit.
+  Epoch logged_through_;            // The same, according to the last durable one.
+  Results next_results_, results_;  // After the epoch of next_, and after the last durable one.
   bool has_unlogged_delivery_ = false;
   bool is_draining_ = false;
 

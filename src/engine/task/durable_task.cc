@@ -178,7 +178,10 @@ void DurableTask::close_epoch() {
   if (!holds_input()) work_->seal();
   closing_ = Closing{.epoch = inbox_.close(), .input = std::move(input)};
   commit_timer_.begin(closing_->epoch.epoch, closing_->epoch.time_ns);
-  if (backlog_ != nullptr) closing_->epoch.final &= backlog_->has_delivered_all() && closing_->input.empty();
+  if (backlog_ != nullptr) {
+    backlog_->begin_epoch(closing_->epoch);
+    closing_->epoch.final &= backlog_->has_delivered_all() && closing_->input.empty();
+  }
   if (closing_->epoch.final) unwritten_.reset();
   if (TimeProgress& own = closing_->epoch.progress; awaits_table(spec()) && own.right != kEndOfTime)
     own.right = std::min(own.left, kLatestEventMicros);  // Only the events and their watermark are passed on (T9).

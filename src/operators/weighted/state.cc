@@ -52,6 +52,11 @@ void put_errors_entry(const RowErrors& errors, std::string* payload) {
   put_state_entry("", kErrorsTag, 0, errors.encode(), payload);
 }
 
+void WeightedState::stop(std::string_view group, std::string* payload) {
+  stop_group_ = group;
+  put_state_entry(group, kErrorsTag, 1, errors_.encode(), payload);
+}
+
 Status WeightedState::make_room() {
   RS_RETURN_IF_ERROR(rows_.make_room());
   RS_RETURN_IF_ERROR(values_[0].make_room());
@@ -76,7 +81,9 @@ Status WeightedState::fold(std::string_view payload) {
     const std::string_view bytes = body.raw(body.remaining());
     if (tag == kErrorsTag) {
       RS_ASSIGN_OR_RETURN(errors, RowErrors::decode(bytes));
+      if (stop_group_) continue;
       errors_ = std::move(errors);
+      if (number != 0) stop_group_ = key;
       continue;
     }
     if (tag == kRowsTag && !stores(bytes)) continue;
@@ -101,7 +108,8 @@ StatusOr<bool> WeightedState::visit_step(const Groups& sink) const {
   };
   const bool is_last = snapshot_part_ == values_.size();
   RS_ASSIGN_OR_RETURN(is_done, is_last ? rows_.scan_step(put_row) : values_[snapshot_part_].scan_step(put_value));
-  if (is_done && is_last && !errors_.empty()) put_errors_entry(errors_, groups.of(""));
+  if (const std::string key = stop_group_.value_or(""); is_done && is_last && !errors_.empty())
+    put_state_entry(key, kErrorsTag, stop_group_ ? 1 : 0, errors_.encode(), groups.of(key));
   if (is_done) snapshot_part_ = is_last ? 0 : snapshot_part_ + 1;
   return is_done && is_last;
 }
@@ -110,6 +118,7 @@ bool WeightedState::share_with(AggregateState* empty) {
   auto& copy = dynamic_cast<WeightedState&>(*empty);
   RS_CHECK((form_ == nullptr) == (copy.form_ == nullptr), "the copy belongs to an operator of the same verb");
   copy.errors_ = errors_;
+  copy.stop_group_ = stop_group_;
   rows_.share_with(&copy.rows_);
   for (size_t part = 0; part < values_.size(); ++part) values_[part].share_with(&copy.values_[part]);
   return true;
@@ -119,6 +128,7 @@ std::unique_ptr<WeightedState> WeightedState::copy() {
   auto copy = std::make_unique<WeightedState>(scratch_, unstored_sides_);
   copy->form_ = form_;
   copy->errors_ = errors_;
+  copy->stop_group_ = stop_group_;
   rows_.copy_to(&copy->rows_);
   for (size_t part = 0; part < values_.size(); ++part) values_[part].copy_to(&copy->values_[part]);
   return copy;
@@ -129,6 +139,7 @@ void WeightedState::take_over(WeightedState* former) {
                (form_ == nullptr) == (former->form_ == nullptr),
            "both states keep the same rows in the same way");
   errors_ = former->errors_;
+  stop_group_ = former->stop_group_;
   rows_.swap(&former->rows_);
   for (size_t part = 0; part < values_.size(); ++part) values_[part].swap(&former->values_[part]);
 }

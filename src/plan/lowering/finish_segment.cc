@@ -74,7 +74,8 @@ class SegmentFinisher {
     cluster_ ? finish_on_cluster() : finish_in_process();
     fit_epochs_to_sink();
     route_row_errors(&graph_);
-    if ((options_.isolates_failures || job_.rules().isolates_failures) && job_.unbounded()) isolate_failures(&graph_);
+    if ((options_.isolates_failures || job_.rules().isolates_failures) && job_.unbounded())
+      isolate_failures(options_.cluster.has_value(), &graph_);
     plan_.segments.push_back(std::move(graph_));
   }
 

@@ -12,12 +12,17 @@
 namespace rs {
 namespace {
 
-// An operator that takes weights has its errors with one key, so a stop in another of its tasks would not be kept.
-ErrorHandling handling_of(const TaskSpec& task, size_t tasks) {
+ErrorHandling handling_of(const TaskSpec& task) {
   if (!task.fold) return ErrorHandling::kNone;
   const bool has_own_errors = weighted::takes_weights(task) || weighted::enriches_from_table(task);
-  if (!has_own_errors) return ErrorHandling::kByTask;
-  return tasks == 1 ? ErrorHandling::kByOperator : ErrorHandling::kNone;
+  return has_own_errors ? ErrorHandling::kByOperator : ErrorHandling::kByTask;
+}
+
+// On a cluster, the streams and files lie in the same store as the log that would hold their backlog.
+bool needs_backlog(const TaskSpec& task, bool is_on_cluster) {
+  if (!task.sink || task.sink->refused || task.sink->mode != SinkMode::kToken) return false;
+  return rejects_rows(task) ||
+         (!is_on_cluster && (task.sink->connector == "stream" || task.sink->connector == "hydfs"));
 }
 
 // An error that no deletion takes back may reach a sink only if an update can replace that sink's whole result.
@@ -43,7 +48,7 @@ void route_lasting_errors(const GroupGraph& groups, Graph* graph) {
     const TaskSpec& task = groups.task(group);
     if (task.sink || task.program || weighted::gate_of(task) != nullptr) passes_them[group] = false;
     const ErrorHandling handling = group == groups.views() ? ErrorHandling::kLinesOnly
-                                   : passes_them[group]    ? handling_of(task, groups.tasks(group).size())
+                                   : passes_them[group]    ? handling_of(task)
                                                            : ErrorHandling::kNone;
     for (const TaskId id : groups.tasks(group)) graph->tasks[id.value].error_handling = handling;
     for (const GroupEdge* edge : groups.edges_into(group)) {
@@ -95,7 +100,7 @@ Status check_quarantining_tables(const Graph& graph) {
                     {{"next", "remove that setting, and start the job with --on-error quarantine"}});
 }
 
-void isolate_failures(Graph* graph) {
+void isolate_failures(bool is_on_cluster, Graph* graph) {
   if (!serves_views(*graph) || graph->sources.size() > 1) return;
   const GroupGraph groups(*graph);
   graph->isolates_failures = true;
@@ -103,7 +108,8 @@ void isolate_failures(Graph* graph) {
   route_lasting_errors(groups, graph);
   note_views_of_channels(groups, graph);
   for (uint32_t group = 1; group < groups.size(); ++group)
-    if (rejects_rows(groups.task(group)) && groups.tasks(group).size() == 1) add_backlog(groups.tasks(group)[0], graph);
+    if (needs_backlog(groups.task(group), is_on_cluster) && groups.tasks(group).size() == 1)
+      add_backlog(groups.tasks(group)[0], graph);
 }
 
 // The sink needs an epoch to log its progress and to pass on rejected rows, even while no input comes.

@@ -6,7 +6,7 @@
 namespace rs {
 
 // Does nothing unless the job serves views. It must be live, and route_row_errors() must have been applied.
-void isolate_failures(Graph* graph);
+void isolate_failures(bool is_on_cluster, Graph* graph);
 
 bool has_quarantining_table(const Graph& graph);       // See SourceBinding::quarantines.
 Status check_quarantining_tables(const Graph& graph);  // Errors: kBadSource.

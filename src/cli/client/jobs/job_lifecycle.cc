@@ -15,6 +15,7 @@
 #include "cli/client/jobs/jobs.h"
 #include "cli/dlq/store.h"
 #include "cli/exit_codes.h"
+#include "cli/notes.h"
 #include "cli/query/named_query.h"
 #include "cli/values.h"
 #include "connectors/postgres/advice.h"
@@ -330,6 +331,8 @@ class LifecycleCommand {
     for (const char* field : {"changes_views", "reads_history", "notices", "warnings"})
       if (has(accepted, field)) job[field] = accepted[field];
     if (flag_in(accepted, "changes_views") && !old_views.is_null()) {
+      if (flag_in(accepted, "reads_history") && command_.is_verbose())
+        console_.err(note_line("the update has taken effect; its views go on filling if you press Ctrl-C", false));
       RS_ASSIGN_OR_RETURN(warnings, await_other_views(job, old_views));
       print_warnings({{"warnings", warnings}}, command_, console_);
       for (const Json& warning : warnings) job["warnings"].push_back(warning);

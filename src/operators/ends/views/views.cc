@@ -129,6 +129,7 @@ class ViewsState final : public aggregate::PassiveState {
   const views::Header* header() const { return writer_ ? &writer_->header() : nullptr; }
   bool is_changing() const { return fills_ > 0; }
   bool awaits_input() const { return awaits_input_; }
+  bool awaits_swap(size_t view) const { return awaits_input_ && !shown_.contains(views_[view].id); }  // See V6.
 
   // Returns the entry that shows further views after this epoch, or nothing. `lacking` has the places of those whose
   // inputs this incarnation has not filled. Unless an input is new or has never been filled, that does not matter,
@@ -351,7 +352,7 @@ class ViewsOperator final : public StatefulOperator {
     const views::Header* const header = in_views_.empty() ? nullptr : state_.header();
     std::vector<ResultSymptoms> results;
     for (size_t view = 0; header != nullptr && view < views_.size(); ++view)
-      results.push_back({header->error_of(view), header->has_filled(view)});
+      results.push_back({header->error_of(view), header->has_filled(view) && !state_.awaits_swap(view)});
     return results;
   }
 
