@@ -281,7 +281,7 @@ class EmbeddedRun {
 
   Status continue_snapshot(const JobIdentity& identity) {
     Graph& graph = plan_.segments[0];
-    RS_ASSIGN_OR_RETURN(origins, continue_stages(options_.snapshot->job, identity, &graph));
+    RS_ASSIGN_OR_RETURN(origins, continue_stages(options_.snapshot->job, identity, false, &graph));
     for (const TaskSpec& task : graph.tasks) {
       const bool is_renamed =
           task.sink && !task.sink->refused && task.sink->partitioning.empty() &&

@@ -48,8 +48,6 @@ Status continue_backlogs(const Graph& before, bool accepts_loss, JobChange* chan
   for (size_t group = 0; group < starts.size(); ++group) {
     const std::optional<uint32_t> origin = change->groups[group];
     if (!origin || !keeps_backlog(before.tasks[old_starts[*origin].value])) continue;
-    // The planner has then decided. A cluster that continues a snapshot keeps no backlog for its streams and files.
-    if (after->isolates_failures && !rejects_rows(after->tasks[starts[group].value])) continue;
     const size_t next = starts[group].value + 1;
     if (next < after->tasks.size() && !begins_group(after->tasks[next]))
       return update_refused(name_of_sink(after->tasks[next]) + " keeps a backlog, so it cannot get further tasks");

@@ -241,7 +241,7 @@ Status continue_input(const RestoredJob& old, size_t input, const SourceSpec& so
 }
 
 StatusOr<std::vector<std::optional<uint32_t>>> continue_stages(const RestoredJob& old, const JobIdentity& identity,
-                                                               Graph* graph) {
+                                                               bool is_on_cluster, Graph* graph) {
   RS_CHECK(graph->inputs() == old.graph.inputs(), "the inputs were compared");
   if (!std::ranges::equal(identity.branches, old.identity.branches, {}, is_sink_branch, is_sink_branch))
     return snapshot_refused("this job has other branches than the snapshot's job", kKeepTheJob);
@@ -250,6 +250,8 @@ StatusOr<std::vector<std::optional<uint32_t>>> continue_stages(const RestoredJob
     RS_RETURN_IF_ERROR(check_same_reading(old.graph.source_of(input), graph->source_of(input)));
   JobIdentity old_identity = identity_to_compare(old, identity);
   Graph old_graph = old.graph;
+  for (TaskSpec& task : old_graph.tasks)  // The client has checked that such a backlog is empty (I5).
+    if (is_on_cluster && task.sink && !rejects_rows(task)) task.sink->keeps_backlog = false;
   adopt_ends({identity, *graph}, &old_identity, &old_graph);
   RS_RETURN_IF_ERROR(check_needs_no_rebuild({old_identity, old_graph}, {identity, *graph}));
   StatusOr<JobChange> change = continue_job({old_identity, old_graph}, identity, {}, graph);

@@ -42,7 +42,7 @@ Status continue_input(const RestoredJob& old, size_t input, const SourceSpec& so
 // *graph was planned from `identity` with as many source tasks as the old job had. Returns, for each of its groups, the
 // old group whose logs it takes over; sinks have none. Fails if any state would be lost or would change its meaning.
 StatusOr<std::vector<std::optional<uint32_t>>> continue_stages(const RestoredJob& old, const JobIdentity& identity,
-                                                               Graph* graph);
+                                                               bool is_on_cluster, Graph* graph);
 
 bool reads_fixed_files(std::string_view scheme);  // The source reads a finite list of local or HyDFS files.
 bool has_replication_slot(const Graph& graph);    // A source of the job keeps its position on the server.

@@ -136,7 +136,7 @@ Status try_plan(const Snapshot& snapshot, const JobSpec& stored) {
   }
   take_readers(old.graph, &*graph);
   if (depends_on_sample(snapshot, stored)) old.graph = *graph;  // Only the stages can be compared, and not their tasks.
-  return continue_stages(old, identity, &*graph).status();
+  return continue_stages(old, identity, false, &*graph).status();
 }
 
 Status verify_log_part(const Snapshot& snapshot, const LogPart& part, LogProgress* progress) {

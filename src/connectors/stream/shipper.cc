@@ -82,7 +82,11 @@ class ShipperSource final : public Source {
   bool is_within_batch() const override { return logs_->is_within_batch(); }
   bool has_moved() const override { return logs_->has_moved(); }
   // A report that arrived after the writer was closed would make readers wait for a job that has ended.
-  bool is_acknowledging() const override { return (is_finite_ && reporting_) || logs_->is_acknowledging(); }
+  // A backlog waits for the announcements, so they go on during a drain.
+  bool is_acknowledging() const override {
+    const bool is_awaited = backlog_ != nullptr && backlog_->is_announced.get() == 0;
+    return (is_finite_ && reporting_) || is_awaited || logs_->is_acknowledging();
+  }
   bool is_input_done(size_t input) const override { return logs_->is_input_done(input); }
   StatusOr<Offer::Kind> skip_recorded() override { return logs_->skip_recorded(); }
   Status refusal(const Split& split) override { return logs_->refusal(split); }
@@ -106,16 +110,24 @@ class ShipperSource final : public Source {
   std::string place(const Split& split, const Fault& fault) override { return logs_->place(split, fault); }
 
  private:
-  // Returns when the next report is due, or kNever while one is in flight.
+  // Returns when it wants the next call, or kNever.
   int64_t report() {
     const int64_t now_ns = context_.clock->now_ns();
+    if (backlog_ != nullptr && reporting_ && now_ns >= report_ns_) withdraw_caught_up();
     if (const auto reply = take_reply<storage::Range>(&reporting_)) take_outcome(reply->status(), now_ns);
     find_new_logs();
     check_goal();
     if (reporting_ && reporting_->is_repeated() && (rest_ns(now_ns) < 0 || !logs_are_complete())) reporting_.reset();
-    if (reporting_) return kNever;
+    if (reporting_) return backlog_ != nullptr && report_.caught_up ? std::max(report_ns_, now_ns) : kNever;
     if (now_ns >= report_ns_ || reported_logs_ < found_logs_) send_report(now_ns);
     return report_ns_;
+  }
+
+  // A report is overdue. Rows may gather in the backlog until it arrives, and it must not overtake them.
+  void withdraw_caught_up() {
+    if (report_.caught_up) reporting_.reset();
+    caught_up_ = false;
+    goal_.reset();
   }
 
   void add_log(const std::string& name) {

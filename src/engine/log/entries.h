@@ -8,6 +8,9 @@
 #include "base/check.h"
 
 namespace rs::aggregate {
+// In the next layout, every task that reads a log takes its entries with this key. No key of a row begins so.
+constexpr std::string_view kKeyOfAllTasks = "\n\xff\xfe\nall tasks";
+
 constexpr size_t kMaxVarint = 10;
 constexpr size_t kMaxNumber = 31;  // of an average: a length, 10 groups of 7 bits, a scale, 19 groups
 

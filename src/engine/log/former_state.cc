@@ -87,8 +87,9 @@ StatusOr<std::string> FormerState::own_entries(const AggregateState& state, std:
   while (!payload.empty()) {
     const size_t bytes = state.entry_bytes(payload);
     if (bytes == 0) return damaged("could not read the state in a log of the previous layout");
-    const KeyGroup group = key_group(hash64(KeptErrors::is_own(payload) ? "" : aggregate::entry_key(payload)));
-    if (owner_of(group, stage_.tasks) == stage_.number || KeptErrors::begins_with_errors(payload))
+    const std::string_view key = KeptErrors::is_own(payload) ? "" : aggregate::entry_key(payload);
+    if (owner_of(key_group(hash64(key)), stage_.tasks) == stage_.number || key == aggregate::kKeyOfAllTasks ||
+        KeptErrors::begins_with_errors(payload))
       own.append(payload.substr(0, bytes));
     payload.remove_prefix(bytes);
   }

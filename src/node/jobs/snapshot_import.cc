@@ -32,7 +32,7 @@ SnapshotImport::SnapshotImport(const files::Deps& deps, const std::string& name,
 Status SnapshotImport::continue_job(JobSpec spec, SubmittedJob* job, JobRecord* record) const {
   RS_CHECK(record->layout == 1 && record->processes.empty(), "the job has not started");
   fix_parallelism(nullptr, 1, &spec);
-  RS_ASSIGN_OR_RETURN(origins, continue_stages(old_, identity_of(spec, "/"), &job->graph));
+  RS_ASSIGN_OR_RETURN(origins, continue_stages(old_, identity_of(spec, "/"), true, &job->graph));
   if (old_.epoch.value == 0) return Ok();
   if (!joins_to_fill(old_.graph, job->graph, origins).empty())
     return snapshot_refused(

@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "engine/log/entries.h"
 #include "engine/log/group_payloads.h"
 #include "operators/aggregate/faults.h"
 #include "operators/aggregate/stats/big_number.h"
@@ -52,9 +53,9 @@ void put_errors_entry(const RowErrors& errors, std::string* payload) {
   put_state_entry("", kErrorsTag, 0, errors.encode(), payload);
 }
 
-void WeightedState::stop(std::string_view group, std::string* payload) {
-  stop_group_ = group;
-  put_state_entry(group, kErrorsTag, 1, errors_.encode(), payload);
+void WeightedState::stop(std::string* payload) {
+  has_final_errors_ = true;
+  put_state_entry(aggregate::kKeyOfAllTasks, kErrorsTag, 0, errors_.encode(), payload);
 }
 
 Status WeightedState::make_room() {
@@ -81,9 +82,8 @@ Status WeightedState::fold(std::string_view payload) {
     const std::string_view bytes = body.raw(body.remaining());
     if (tag == kErrorsTag) {
       RS_ASSIGN_OR_RETURN(errors, RowErrors::decode(bytes));
-      if (stop_group_) continue;
-      errors_ = std::move(errors);
-      if (number != 0) stop_group_ = key;
+      if (!has_final_errors_) errors_ = std::move(errors);
+      has_final_errors_ |= key == aggregate::kKeyOfAllTasks;
       continue;
     }
     if (tag == kRowsTag && !stores(bytes)) continue;
@@ -108,8 +108,8 @@ StatusOr<bool> WeightedState::visit_step(const Groups& sink) const {
   };
   const bool is_last = snapshot_part_ == values_.size();
   RS_ASSIGN_OR_RETURN(is_done, is_last ? rows_.scan_step(put_row) : values_[snapshot_part_].scan_step(put_value));
-  if (const std::string key = stop_group_.value_or(""); is_done && is_last && !errors_.empty())
-    put_state_entry(key, kErrorsTag, stop_group_ ? 1 : 0, errors_.encode(), groups.of(key));
+  if (is_done && is_last && !errors_.empty())
+    put_state_entry(has_final_errors_ ? aggregate::kKeyOfAllTasks : "", kErrorsTag, 0, errors_.encode(), groups.of(""));
   if (is_done) snapshot_part_ = is_last ? 0 : snapshot_part_ + 1;
   return is_done && is_last;
 }
@@ -118,7 +118,7 @@ bool WeightedState::share_with(AggregateState* empty) {
   auto& copy = dynamic_cast<WeightedState&>(*empty);
   RS_CHECK((form_ == nullptr) == (copy.form_ == nullptr), "the copy belongs to an operator of the same verb");
   copy.errors_ = errors_;
-  copy.stop_group_ = stop_group_;
+  copy.has_final_errors_ = has_final_errors_;
   rows_.share_with(&copy.rows_);
   for (size_t part = 0; part < values_.size(); ++part) values_[part].share_with(&copy.values_[part]);
   return true;
@@ -128,7 +128,7 @@ std::unique_ptr<WeightedState> WeightedState::copy() {
   auto copy = std::make_unique<WeightedState>(scratch_, unstored_sides_);
   copy->form_ = form_;
   copy->errors_ = errors_;
-  copy->stop_group_ = stop_group_;
+  copy->has_final_errors_ = has_final_errors_;
   rows_.copy_to(&copy->rows_);
   for (size_t part = 0; part < values_.size(); ++part) values_[part].copy_to(&copy->values_[part]);
   return copy;
@@ -139,7 +139,7 @@ void WeightedState::take_over(WeightedState* former) {
                (form_ == nullptr) == (former->form_ == nullptr),
            "both states keep the same rows in the same way");
   errors_ = former->errors_;
-  stop_group_ = former->stop_group_;
+  has_final_errors_ = former->has_final_errors_;
   rows_.swap(&former->rows_);
   for (size_t part = 0; part < values_.size(); ++part) values_[part].swap(&former->values_[part]);
 }

@@ -4,7 +4,6 @@
 #include <array>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -46,9 +45,8 @@ class WeightedState final : public aggregate::SteppedState {
   StateStore& values(Values which) { return values_[static_cast<size_t>(which)]; }
   RowErrors& errors() { return errors_; }  // Those of the rows that would have reached the operator (R9).
   const RowErrors& errors() const { return errors_; }
-  // Logs the errors as final, so that the logs of several tasks fold to a state that has stopped (I2). `group` must be
-  // one of this task, because the next layout takes each entry to the task of its key.
-  void stop(std::string_view group, std::string* payload);
+  // Logs the errors as final, so that the logs of several tasks fold to a state that has stopped (I2).
+  void stop(std::string* payload);
   Status make_room();
   std::unique_ptr<WeightedState> copy();  // See StatefulOperator for these two.
   void take_over(WeightedState* former);
@@ -69,7 +67,7 @@ class WeightedState final : public aggregate::SteppedState {
   mutable std::array<StateStore, 2> values_;
   mutable size_t snapshot_part_ = 0;
   RowErrors errors_;
-  std::optional<std::string> stop_group_;  // See stop().
+  bool has_final_errors_ = false;
   RowForm* form_ = nullptr;
   const uint32_t unstored_sides_;
 };

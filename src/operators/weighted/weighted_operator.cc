@@ -60,7 +60,7 @@ void WeightedOperator::stop(const Status& why) {
   RowErrors error;
   error.add_stop(why);
   chain_->pass_errors(state_.errors().apply(error));
-  state_.stop(own_group_, log_entry(0));
+  state_.stop(log_entry(0));
 }
 
 StatusOr<bool> WeightedOperator::run_epoch(const ClosedEpoch& closed, io::Wake* wake) {
@@ -83,7 +83,6 @@ StatusOr<bool> WeightedOperator::run_epoch(const ClosedEpoch& closed, io::Wake* 
   if (input_.needs_step()) return out_.end_step(false, closed.epoch, wake);
   if (!epoch_) {
     closed_ = closed;
-    if (stops_alone_ && !input_.empty()) own_group_ = input_.front().group.bytes;
     epoch_.emplace(apply_epoch());
   }
   const bool is_done = epoch_->await_ready();

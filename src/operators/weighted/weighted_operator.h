@@ -109,7 +109,6 @@ class WeightedOperator : public StatefulOperator {
   std::vector<Chunk> open_, closing_;
   const Chain* const chain_;
   const bool stops_alone_;  // See StatefulContext.
-  std::string own_group_;   // With that, a key that this task has got.
   RowErrors epoch_errors_;
   joins::EpochOutput out_;
   const size_t most_logged_bytes_;  // Of one part.

@@ -79,9 +79,8 @@ class ChildrenWithFiles final : public io::Children {
 
 // ------------------------------------------------------------------------------------------------ a process
 
-TaskLife::TaskLife(io::SimWire* wire, const Place& place, const SubmittedJob& job, const TaskStart& start,
-                   std::unique_ptr<Succession> succession, const std::vector<TaskObserver*>& observers,
-                   std::function<void()> ended)
+TaskLife::TaskLife(io::SimWire* wire, Place place, const SubmittedJob& job, const TaskStart& start,
+                   const std::vector<TaskObserver*>& observers, std::function<void()> ended)
     : host_(place.host),
       job_(job.id),
       begun_with_(decode_record(start.record).value()),
@@ -103,7 +102,7 @@ TaskLife::TaskLife(io::SimWire* wire, const Place& place, const SubmittedJob& jo
   }
   if (place.view_files != nullptr)
     deps.create_view_file = [files = place.view_files, number = incarnation_.value] { return files->create(number); };
-  StatusOr<std::unique_ptr<TaskProcess>> task = TaskProcess::make(start, deps, std::move(succession));
+  StatusOr<std::unique_ptr<TaskProcess>> task = TaskProcess::make(start, deps, std::move(place.succession));
   RS_CHECK(task.ok(), "a node starts what the record names");
   task_ = *std::move(task);
   process_->runner->start(this, absl::StrCat("task ", job_, ".", incarnation_.value));
@@ -196,10 +195,10 @@ void TaskChildren::boot(uint64_t number) {
   scale(&job->graph, start->incarnation);
   start->job = encode_job(*job);
   if (!child.process) child.process = std::make_shared<io::SimProcess>(wire_.world().boot());
-  const TaskLife::Place place{child.host, child.process, have_disks, view_files};
+  TaskLife::Place place{child.host, child.process, have_disks, view_files, std::move(child.succession)};
   // A process is not destroyed inside its own step.
   const auto ended = [this, number] { after(kMillisecond, [this, number] { finish_life(number); }); };
-  child.life = std::make_unique<TaskLife>(&wire_, place, *job, *start, std::move(child.succession), observers, ended);
+  child.life = std::make_unique<TaskLife>(&wire_, std::move(place), *job, *start, observers, ended);
 }
 
 // As in run_task(), a process that has written a fill waits for the start of its heir.

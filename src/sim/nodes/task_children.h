@@ -34,11 +34,11 @@ class TaskLife final : public io::Loop {
     std::shared_ptr<io::SimProcess> process;  // An heir shares it with its filler (V11).
     bool has_disk = false;                    // It can read the files of its node (H20).
     io::MemorySortedFiles* view_files = nullptr;
+    std::unique_ptr<Succession> succession = {};  // What that filler has left.
   };
   // `ended`: it has nothing more to do.
-  TaskLife(io::SimWire* wire, const Place& place, const SubmittedJob& job, const TaskStart& start,
-           std::unique_ptr<Succession> succession, const std::vector<TaskObserver*>& observers,
-           std::function<void()> ended);
+  TaskLife(io::SimWire* wire, Place place, const SubmittedJob& job, const TaskStart& start,
+           const std::vector<TaskObserver*>& observers, std::function<void()> ended);
   io::Wake step() override;
   io::ProcessId process() const { return process_->id; }
   io::HostId host() const { return host_; }
