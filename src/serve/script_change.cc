@@ -7,8 +7,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "api/json.h"
 #include "api/status_file.h"
@@ -148,13 +146,7 @@ StatusOr<Lock> wait_for_turn(Database* database) {
   return std::move(turn);
 }
 
-std::string quoted_view(const std::string& name) { return "\"" + absl::StrReplaceAll(name, {{"\"", "\"\""}}) + "\""; }
 bool is_interrupted(const Status& status) { return error_id(status) == ErrorId::kQueryLimit; }
-
-Status failed_on_row(const std::string& message) {
-  return make_error(ErrorId::kViewError, message,
-                    {{"next", "write a query that accepts that row, as try_cast and nullif(divisor, 0) do"}});
-}
 
 Status wait_for_catalog(Database* database, uint64_t former) {
   for (;; io::nap_ns(kChangePollNs)) {
@@ -178,7 +170,6 @@ StatusOr<UpdateReport> ask_job(const Database& database, const ScriptChange& cha
   return database.deps().update_command.empty() ? ask_run(database, change) : ask_cluster(database, change);
 }
 
-constexpr char kDropPending[] = "ROLLBACK PREPARED";
 bool has_pending_views(const Catalog& catalog) {
   return std::ranges::any_of(catalog.views, is_pending_name, &views::Definition::name);
 }
@@ -191,7 +182,8 @@ Status undo(Database* database, const std::string& statements) {
     RS_RETURN_IF_ERROR(turn.status());
     RS_ASSIGN_OR_RETURN(report, ask_job(*database, {.statements = statements}));
     // Pending views may be dropped before any reader has seen them, and the catalog then stays the same.
-    if (!report.changes_views || (statements == kDropPending && !has_pending_views(database->catalog()))) return Ok();
+    if (!report.changes_views || (statements == kDropPendingViews && !has_pending_views(database->catalog())))
+      return Ok();
     return wait_for_catalog(database, database->catalog().version_of_views);
   });
 }
@@ -331,12 +323,12 @@ class Change {
       const StatusOr<Lock> owner = take_lock(database_, kPendingLockSuffix, true);
       RS_RETURN_IF_ERROR(owner.status());
       RS_RETURN_IF_ERROR(database_.refresh());
-      if (has_pending_views(database_.catalog())) RS_RETURN_IF_ERROR(undo(&database_, kDropPending));
+      if (has_pending_views(database_.catalog())) RS_RETURN_IF_ERROR(undo(&database_, kDropPendingViews));
       RS_RETURN_IF_ERROR(plan());
       const StatusOr<bool> is_made = needs_pending_views() ? make_through_pending_views() : false;
       if (is_made.value_or(false)) return plan_;
       turn_.reset();
-      const Status undone = has_prepared_ ? undo(&database_, kDropPending) : Ok();
+      const Status undone = has_prepared_ ? undo(&database_, kDropPendingViews) : Ok();
       if (is_interrupted(is_made.status()) && !may_have_committed_)
         return pgwire::sql_error(ErrorId::kQueryLimit, "57014",
                                  "the statement has been interrupted, and has changed nothing");
@@ -359,7 +351,7 @@ class Change {
     RS_RETURN_IF_ERROR(database_.refresh());
     if (!has_pending_views(database_.catalog())) return Ok();
     RS_ASSIGN_OR_RETURN(owner, take_lock(database_, kPendingLockSuffix, false));
-    return owner != nullptr ? undo(&database_, kDropPending) : Ok();
+    return owner != nullptr ? undo(&database_, kDropPendingViews) : Ok();
   }
 
   // Under `run`, one statement that replaces nothing needs no plan beforehand.
@@ -386,18 +378,16 @@ class Change {
 
   // Returns false if the job refuses that way, which it does if a copy cannot have the history of its original.
   StatusOr<bool> make_through_pending_views() {
-    const auto quote = [](std::string* out, const std::string& name) { out->append(quoted_view(name)); };
-    StatusOr<UpdateReport> prepared = ask_job(
-        database_,
-        {.statements = "PREPARE VIEWS " + absl::StrJoin(plan_.backfilled_views, ", ", quote) + ";\n" + statements_});
+    StatusOr<UpdateReport> prepared =
+        ask_job(database_, {.statements = preparing_statements(plan_.backfilled_views, statements_)});
     has_prepared_ = prepared.ok() || is_interrupted(prepared.status()) || prepared.status() == lost_answer();
     if (!prepared.ok()) return is_refusal(prepared.status()) ? StatusOr<bool>(false) : prepared.status();
     if (!prepared->changes_views) return false;
     RS_RETURN_IF_ERROR(NewViews(&database_, &*prepared).await_pending(std::move(turn_)));
     RS_RETURN_IF_ERROR(take_turn());
-    RS_ASSIGN_OR_RETURN(are_healthy, check_pending_views());
+    RS_ASSIGN_OR_RETURN(are_healthy, check_copies());
     if (!are_healthy) return false;
-    const StatusOr<UpdateReport> committed = make_directly("COMMIT PREPARED;\n" + statements_);
+    const StatusOr<UpdateReport> committed = make_directly(committing_statements(statements_));
     may_have_committed_ = has_taken_effect_ || committed.status() == may_have_been_made();
     if (!committed.ok()) return is_refusal(committed.status()) ? StatusOr<bool>(false) : committed.status();
     return true;
@@ -408,22 +398,16 @@ class Change {
            error_id(status) == ErrorId::kQuery;
   }
 
-  // Returns false if a copy lacks its source, or another statement has changed it meanwhile. A view that has failed
-  // before must not block the replacement of another one that it reads.
-  StatusOr<bool> check_pending_views() {
+  // It also returns false if another statement has changed a copy meanwhile.
+  StatusOr<bool> check_copies() {
     RS_ASSIGN_OR_RETURN(snapshot, database_.snapshot());
     const views::Header& header = snapshot->header();
     if (header.catalog != database_.catalog().version_of_views) return false;
-    bool are_healthy = true;
-    for (const std::string& name : plan_.backfilled_views) {
-      const std::optional<size_t> old = place_of(name), pending = place_of(pending_name(absl::AsciiStrToLower(name)));
-      const std::string error = pending ? header.errors.at(*pending) : "";
-      are_healthy &= pending && header.has_filled(*pending) && error.empty();
-      if (!error.empty() && (!old || header.errors.at(*old).empty() || plan_.backfilled_views.size() == 1))
-        return failed_on_row(
-            absl::StrCat("the view ", name, old ? " was not replaced: " : " was not created: ", error));
-    }
-    return are_healthy;
+    return check_pending_views(plan_.backfilled_views, [&](const std::string& name) {
+      return place_of(name).transform([&](size_t place) {
+        return ViewHealth{header.has_filled(place), header.errors.at(place)};
+      });
+    });
   }
 
   StatusOr<UpdateReport> make_directly(const std::string& statements) {

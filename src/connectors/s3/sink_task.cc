@@ -9,7 +9,6 @@
 #include "base/failpoint.h"
 #include "base/hash.h"
 #include "base/variants.h"
-#include "engine/task/sink_failure.h"
 
 namespace rs::s3 {
 namespace {
@@ -63,7 +62,7 @@ Status ObjectSinkTask::restore_seal(const SealRecord& record) {
     return make_error(ErrorId::kStateDamaged, "the log of " + spec().name + " lacks the lines of a sealed object");
   for (const Held& held : held_)
     if (held.record.epoch <= record.last) unsealed_bytes_ -= held.record.length;
-  seal_ = Seal{record, 0, world_.clock->now_ns()};
+  seal_ = Seal{record};
   return Ok();
 }
 
@@ -98,40 +97,14 @@ StatusOr<io::Wake> ObjectSinkTask::work() {
   if (is_seal_due()) seal();
   RS_ASSIGN_OR_RETURN(again, upload());
   record_progress();
-  if (graph_.isolates_failures) report_backlog();
   const int64_t now_ns = world_.clock->now_ns();
   if (again || may_close_epoch() || is_seal_due()) return io::Wake{io::Wake::Kind::kAgain};
-  if (seal_ && !uploader_ && failures_ > 0) return io::Wake{io::Wake::Kind::kAt, retry_ns_};
   const bool awaits_age = !seal_ && seal_at_ns_ != kNever && seal_at_ns_ > now_ns;
   return awaits_age ? io::Wake{io::Wake::Kind::kAt, seal_at_ns_} : io::Wake{};
 }
 
-bool ObjectSinkTask::has_enough_for_seal() const {
-  return unsealed_bytes_ >= rolling_.bytes || held_.size() >= kMaxHeldEpochs;
-}
-
-// While a seal is being uploaded, the next one may fill up, and then the backlog. Then the senders have to wait.
-bool ObjectSinkTask::is_full() const {
-  constexpr uint64_t kHeldEpochBytes = 256;
-  return has_enough_for_seal() && (!graph_.isolates_failures || !seal_ ||
-                                   unsealed_bytes_ + held_.size() * kHeldEpochBytes >= backlog_limit(graph_));
-}
-
-// Rows that only wait for the age or the size of their object do not count.
-void ObjectSinkTask::report_backlog() {
-  const uint64_t rows = seal_ ? held_.back().record.tuples - complete_.tuples : 0;
-  counters_.symptoms.set_backlog({.rows = rows, .is_full = seal_ && is_full(), .failure = failure_},
-                                 seal_ ? seal_->since_ns : 0);
-}
-
-// A drain cannot end without the upload, so the error then fails the task.
-Status ObjectSinkTask::postpone_upload(const Status& why) {
-  if (!graph_.isolates_failures || drains_ || inbox_.all_final() || !error_id(why)) return why;
-  uploader_.reset();
-  retry_ns_ = world_.clock->now_ns() + pause_after_sink_failures(++failures_);
-  note_sink_failure(why, id_, world_.events, &failure_);
-  return Ok();
-}
+// While a seal is being uploaded, the next one may fill up. Then the senders have to wait.
+bool ObjectSinkTask::is_full() const { return unsealed_bytes_ >= rolling_.bytes || held_.size() >= kMaxHeldEpochs; }
 
 void ObjectSinkTask::close_epoch() {
   RS_CHECK(inbox_.state().last.value == complete_.inbox.last.value + held_.size(),
@@ -193,7 +166,7 @@ void ObjectSinkTask::acknowledge_durable() {
 // The empty epochs before the first bytes are passed first, which the log's next wake-up allows.
 bool ObjectSinkTask::is_seal_due() const {
   if (seal_ || recording_ || unsealed_bytes_ == 0 || held_.front().chunks.empty()) return false;
-  return drains_ || inbox_.all_final() || has_enough_for_seal() || world_.clock->now_ns() >= seal_at_ns_;
+  return drains_ || inbox_.all_final() || is_full() || world_.clock->now_ns() >= seal_at_ns_;
 }
 
 uint64_t ObjectSinkTask::digest_through(Epoch last) const {
@@ -214,7 +187,6 @@ void ObjectSinkTask::seal() {
                 .sequence = complete_.offset,
                 .object_bytes = (unsealed_bytes_ + objects - 1) / objects,
                 .digest = digest_through(last)}};
-  seal_->since_ns = world_.clock->now_ns();
   unsealed_bytes_ = 0;
   seal_at_ns_ = kNever;
   SectionWriter writer(log_.get());
@@ -226,20 +198,16 @@ void ObjectSinkTask::seal() {
 StatusOr<bool> ObjectSinkTask::upload() {
   if (!seal_ || (log_->durable_end() < seal_->position && !broken(Variant::kS3UploadBeforeSeal))) return false;
   const Epoch last = seal_->record.last;
-  if (!uploader_ && !drains_ && world_.clock->now_ns() < retry_ns_) return false;
   if (!uploader_) {
     failpoint("s3.seal-durable");
     std::deque<StoredPtr> chunks;
-    for (size_t i = 0; i < held_.size() && held_[i].record.epoch <= last; ++i) chunks.append_range(held_[i].chunks);
+    for (size_t i = 0; i < held_.size() && held_[i].record.epoch <= last; ++i)
+      std::ranges::move(held_[i].chunks, std::back_inserter(chunks));
     uploader_.emplace(&client_, &format_, seal_->record, std::move(chunks));
   }
-  const StatusOr<Uploader::Progress> progress = uploader_->step();
-  if (!progress.ok()) RS_RETURN_IF_ERROR(postpone_upload(progress.status()));
-  if (!progress.ok()) return false;
+  RS_ASSIGN_OR_RETURN(progress, uploader_->step());
   acknowledge_durable();
-  if (*progress != Uploader::Progress::kDone || acknowledged_ < last) return *progress == Uploader::Progress::kAgain;
-  failure_.clear();
-  failures_ = 0;
+  if (progress != Uploader::Progress::kDone || acknowledged_ < last) return progress == Uploader::Progress::kAgain;
   failpoint("s3.uploaded");
   RS_CHECK(uploader_->next_sequence() > complete_.offset, "no later object gets the name of an uploaded one");
   complete_.offset = uploader_->next_sequence();

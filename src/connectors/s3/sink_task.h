@@ -1,8 +1,7 @@
 // The task of an S3 sink (E12c). It commits each epoch with its bytes to its own log, and acknowledges it. Later it
 // logs a seal over a run of epochs, uploads their objects, logs that they are complete, and trims the log.
 //
-// TaskCounters::settled is the last epoch that is in the bucket, so that a drain waits for the uploads. In a job that
-// isolates failures, the epochs in the log are its backlog, and an upload that fails is tried again later (I5).
+// TaskCounters::settled is the last epoch that is in the bucket, so that a drain waits for the uploads.
 #pragma once
 #include <deque>
 #include <optional>
@@ -28,7 +27,6 @@ class ObjectSinkTask final : public Task {
   struct Seal {
     SealRecord record;
     uint64_t position = 0;
-    int64_t since_ns = 0;
   };
 
   Status recover(LogContents&& contents) override;
@@ -42,15 +40,12 @@ class ObjectSinkTask final : public Task {
   void close_epoch();
   Status record_epoch();
   void acknowledge_durable();
-  bool has_enough_for_seal() const;
   bool is_full() const;
   bool may_close_epoch() const { return inbox_.complete() && !recording_ && !is_full(); }
   bool is_seal_due() const;
   void seal();
   uint64_t digest_through(Epoch last) const;
   StatusOr<bool> upload();
-  Status postpone_upload(const Status& why);
-  void report_backlog();
   void pass_front();
   void record_progress();
 
@@ -69,9 +64,6 @@ class ObjectSinkTask final : public Task {
   bool drains_ = false;
   std::optional<Seal> seal_;  // One seal is uploaded at a time.
   std::optional<Uploader> uploader_;
-  std::string failure_;  // Why the last attempt to upload the seal has failed.
-  uint32_t failures_ = 0;
-  int64_t retry_ns_ = 0;
 
   // What is in the bucket. Its offset is the sequence number of the next object.
   SyncedRecord complete_;

@@ -1,5 +1,6 @@
 #include "cli/client/jobs/job_lifecycle.h"
 
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -13,6 +14,7 @@
 #include "cli/client/jobs/job_render.h"
 #include "cli/client/jobs/job_request.h"
 #include "cli/client/jobs/jobs.h"
+#include "cli/client/jobs/pending_edit.h"
 #include "cli/dlq/store.h"
 #include "cli/exit_codes.h"
 #include "cli/notes.h"
@@ -42,6 +44,7 @@ Status given_up_update(const Json& job) {
 }
 
 using Kind = ClientCommand::Kind;
+constexpr uint64_t kMostViews = 1000;
 
 bool is_repair_warning(const Json& line) {
   return line.is_string() && line.get<std::string>().starts_with(kRepairWarning);
@@ -60,7 +63,7 @@ class LifecycleCommand {
   StatusOr<int> run() {
     if (command_.kind == Kind::kWait) return wait();
     RS_RETURN_IF_ERROR(command_.kind == Kind::kResume   ? resume()
-                       : command_.kind == Kind::kUpdate ? update()
+                       : command_.kind == Kind::kUpdate ? (command_.edit ? edit() : update())
                                                         : remove());
     return static_cast<int>(Exit::kOk);
   }
@@ -183,13 +186,55 @@ class LifecycleCommand {
     return Ok();
   }
 
-  StatusOr<JobDefinition> edited_definition(Json* fields) {
-    const std::string& word = command_.words[1];
+  // Makes one update for edit(), and returns its answer instead of printing it.
+  StatusOr<Json> edit_quietly(const std::string& statements, EditedJob::Mode mode) const {
+    std::string printed;
+    Console console = console_;
+    console.out = [&printed](std::string_view text) { printed += text; };
+    console.err = [](std::string_view) {};
+    const std::function<bool()> cancelled = mode == EditedJob::Mode::kUndo ? nullptr : cancelled_;
+    LifecycleCommand step(command_, console, client_, cancelled);
+    step.command_.json = true;
+    step.command_.plan = mode == EditedJob::Mode::kPlan;
+    step.command_.detach = mode == EditedJob::Mode::kUndo;  // No reader may have seen the copies.
+    step.statements_ = statements;
+    client_->set_cancelled(cancelled);
+    const Status done = step.update();
+    client_->set_cancelled(cancelled_);
+    RS_RETURN_IF_ERROR(done);
+    return read_json(printed);
+  }
+
+  Status edit() {
+    if (command_.cancel) return cancel_update();
+    const std::string& word = command_.words.at(1);
     const bool is_file = word == "-" || names_script(word, backend_.directory);
     RS_ASSIGN_OR_RETURN(statements, is_file ? read_script(word, console_, backend_) : Query{.text = word});
+    statements_ = std::move(statements.text);
+    if (command_.plan || command_.detach) return update();
+    if (!cancelled_)
+      cancelled_ = [&backend = backend_, before = backend_.interrupts()] { return backend.interrupts() != before; };
+    client_->set_cancelled(cancelled_);
+    RS_ASSIGN_OR_RETURN(job, find_changeable_job());
+    const auto rows_of = [&](const char* query) { return query_views(job, query, kMostViews); };
+    RS_ASSIGN_OR_RETURN(answer, edit_through_pending_views(
+                                    statements_, {std::bind_front(&LifecycleCommand::edit_quietly, this), rows_of}));
+    if (!answer) return update();
+    print_warnings(*answer, command_, console_);
+    print_changes(*answer);
+    report(*answer, "updated " + job_label(*answer) + "\n");
+    return Ok();
+  }
+
+  void print_changes(const Json& answer) const {
+    for (const Json& line : list_in(answer, "changes"))
+      if (command_.is_verbose() && line.is_string()) console_.out(line.get<std::string>() + "\n");
+  }
+
+  StatusOr<JobDefinition> edited_definition(Json* fields) {
     RS_ASSIGN_OR_RETURN(job, find_changeable_job());
     RS_ASSIGN_OR_RETURN(script, script_of_job(job, client_));
-    RS_ASSIGN_OR_RETURN(edited, sql::edit_script(script, statements.text));
+    RS_ASSIGN_OR_RETURN(edited, sql::edit_script(script, statements_));
     (*fields)["replaces"] = script_digest(script);
     if (!edited.former_names.empty()) (*fields)["former_names"] = edited.former_names;
     command_.from_now |= edited.history == History::kFromNow;
@@ -277,7 +322,6 @@ class LifecycleCommand {
   // Returns a warning for each view that has failed or cannot be filled, or nothing if it is worth waiting for one of
   // them.
   std::optional<Json> unfilled_views(const Json& job) const {
-    constexpr uint64_t kMostViews = 1000;
     const StatusOr<Json> rows = query_views(
         job, "SELECT name, CASE WHEN is_filled THEN error END FROM rainstorm_views WHERE NOT is_filled OR error <> ''",
         kMostViews);
@@ -301,6 +345,7 @@ class LifecycleCommand {
   StatusOr<Json> await_other_views(const Json& job, const Json& old_version) const {
     constexpr int64_t kPollMs = 50;
     for (bool have_appeared = false;; backend_.nap(kPollMs)) {
+      if (cancelled_ && cancelled_()) return absl::CancelledError("interrupted");
       have_appeared = have_appeared || version_of_views(job).value_or(old_version) != old_version;
       RS_ASSIGN_OR_RETURN(now, ask_json({.target = job_target(text_in(job, "job"))}, client_));
       if (has_ended(now)) {
@@ -314,8 +359,7 @@ class LifecycleCommand {
 
   Status await_update(const Json& accepted, const Json& old_views) {
     const Json& changes = list_in(accepted, "changes");
-    for (const Json& line : changes)
-      if (command_.is_verbose() && line.is_string()) console_.out(line.get<std::string>() + "\n");
+    print_changes(accepted);
     const FollowJob what{.job = accepted, .shows_notes = command_.is_verbose(), .until_changed = true};
     RS_ASSIGN_OR_RETURN(job, follow_job(what, console_, backend_, client_, cancelled_));
     if (has_ended(job)) RS_RETURN_IF_ERROR(judge_end(job));
@@ -391,7 +435,8 @@ class LifecycleCommand {
   const Console& console_;
   const ClientBackend& backend_;
   ApiClient* const client_;
-  const std::function<bool()>& cancelled_;
+  std::function<bool()> cancelled_;
+  std::string statements_;  // Of --edit.
   bool writes_postgres_ = false;
 };
 }  // namespace
