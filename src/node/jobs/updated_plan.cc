@@ -455,9 +455,12 @@ StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
 std::shared_ptr<const JobSpec> job_to_store(const JobSpec& typed, const JobSpec& planned) {
   if (typed.inputs() != planned.inputs() || typed.branches.size() != planned.branches.size()) return nullptr;
   const std::shared_ptr<JobSpec> job = definition_of(typed, planned);
+  // With its table, the views of a source can be changed while its server is away.
+  const bool is_served = planned.rules().isolates_failures && typed.sink.is_view();
   for (size_t input = 0; job && input < job->inputs(); ++input) {
     SourceSpec& source = job->source_of(input);
-    if (source.format == TableFormat::kJson && (job->pipelines() > 1 || source.codec == &kAvroCodec))
+    if (source.format == TableFormat::kJson &&
+        (job->pipelines() > 1 || source.codec == &kAvroCodec || (is_served && source.is_external())))
       source.table = planned.source_of(input).table;
   }
   return job;
