@@ -334,7 +334,8 @@ TEST_P(SinkContract, TheDescriptorIsComplete) {
   EXPECT_EQ(connector().close != nullptr, keeps_tokens);
   const ExternalSink* external = connector().external;
   ASSERT_EQ(external != nullptr, connector().location == Location::kExternal);
-  EXPECT_TRUE(external == nullptr || (external->open != nullptr) != (external->make_task != nullptr));
+  EXPECT_TRUE(external == nullptr ||
+              (external->open != nullptr && (external->make_task != nullptr) == (external->rolling != nullptr)));
 }
 
 // Standard output can't take anything back, so it is not restarted.

@@ -119,6 +119,12 @@ bool JobConnectors::has_own_task(TaskId task) const {
 }
 bool JobConnectors::may_rewind(TaskId task) const { return external_sink(task) != nullptr; }
 
+std::optional<Rolling> JobConnectors::rolling(TaskId task) const {
+  const ExternalSink* const external = external_sink(task);
+  if (external == nullptr || external->rolling == nullptr) return std::nullopt;
+  return external->rolling(decode_end(graph_.tasks[task.value].sink.value().config).value().settings);
+}
+
 bool JobConnectors::awaits_announcement(TaskId task) const {
   const auto backlog = shipped_backlogs_.find(task);
   return backlog != shipped_backlogs_.end() && backlog->second.is_announced.get() == 0;
@@ -177,7 +183,7 @@ bool delivers_later(const TaskSpec& task) {
   if (task.sink && (task.sink->mode == SinkMode::kAppend || task.sink->mode == SinkMode::kAppendLean))
     return !task.sink->parquet.empty() && !task.sink->partitioning.empty();
   const ExternalSink* external = external_sink_of(task);
-  return external != nullptr && external->make_task != nullptr;
+  return external != nullptr && external->make_task != nullptr && !keeps_backlog(task);
 }
 
 Status check_external_ends(const Graph& graph, const Libraries& libraries) {

@@ -39,6 +39,7 @@ class JobConnectors final : public Connectors, public SinkStore {
                              std::function<void()> woken) override;
   bool has_own_task(TaskId task) const override;
   bool may_rewind(TaskId task) const override;
+  std::optional<Rolling> rolling(TaskId task) const override;
   bool awaits_announcement(TaskId task) const override;
   void note_backlog(TaskId task, Epoch logged, Epoch delivered) override;
 
@@ -56,7 +57,7 @@ class JobConnectors final : public Connectors, public SinkStore {
 bool has_cluster_connectors(const Graph& graph);
 bool has_external_ends(const Graph& graph);
 bool has_ends_in_cluster(const Graph& graph);
-// True for a sink with ExternalSink::make_task, and for a local directory of Parquet files in a job with a state.
+// True for a sink that uses ExternalSink::make_task, and for a local directory of Parquet files in a job with a state.
 bool delivers_later(const TaskSpec& task);
 // Checks that this build can open the external ends of a stored graph. Errors: kNoConnector, kStateDamaged.
 Status check_external_ends(const Graph& graph, const Libraries& libraries);

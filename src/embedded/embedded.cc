@@ -448,7 +448,8 @@ void EmbeddedJob::show_tasks() const {
   }
   const std::vector<TaskSpec>& tasks = plan_.segments[0].tasks;
   for (uint32_t id = 0; id < tasks.size() && !cluster_outage_.empty(); ++id)
-    if (keeps_backlog(tasks[id]) && !rejects_rows(tasks[id])) view.segments[0].outages[TaskId(id)] = cluster_outage_;
+    if (keeps_backlog(tasks[id]) && writes_to_cluster(tasks[id]))
+      view.segments[0].outages[TaskId(id)] = cluster_outage_;
   for (const auto& [task, outage] : outages_) view.segments[task.first].outages[task.second] = outage;
   if (output_ != nullptr) watch_.inspect(view);
   if (watch_.observe) watch_.observe(view);

@@ -217,6 +217,9 @@ inline bool is_clock_task(const TaskSpec& task) {
   return task.kind == TaskKind::kDurable && !task.fold && !task.program;
 }
 inline bool rejects_rows(const TaskSpec& task) { return task.sink && task.sink->rejects_rows; }
+inline bool writes_to_cluster(const TaskSpec& task) {
+  return task.sink && (task.sink->connector == "stream" || task.sink->connector == "hydfs");
+}
 inline bool keeps_backlog(const TaskSpec& task) { return task.sink && task.sink->keeps_backlog; }
 inline bool is_quarantine(const TaskSpec& task) { return task.sink && task.sink->refused; }
 // The sources, each stage and each sink are a group of tasks that do the same, and whose ids follow each other.

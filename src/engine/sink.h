@@ -28,6 +28,12 @@ struct RejectedRow {
   Status why = {};
 };
 
+// An object store gets its rows in large objects, each of which ends at this size or age.
+struct Rolling {
+  uint64_t bytes = 0;
+  int64_t age_ns = 0;
+};
+
 class Sink {
  public:
   virtual ~Sink() = default;
@@ -39,6 +45,8 @@ class Sink {
   // Called after each epoch. The second argument is set if the job has results in event time, and both then describe
   // the state after all appends so far (T7).
   virtual void report_results(int64_t /*watermark*/, std::optional<bool> /*has_open_windows*/) {}
+  // Called before each append to an output with a Rolling. An object ends with the piece that brings it to that size.
+  virtual void set_objects(uint64_t /*first_number*/, uint64_t /*object_bytes*/) {}
   virtual void write(Bytes bytes) = 0;
   // Like write(), for bytes that may be on disk. A sink that holds an epoch until its end should leave them there.
   virtual Status write_stored(const StoredPtr& bytes) {
@@ -80,6 +88,7 @@ class SinkStore {
   virtual bool has_own_task(TaskId /*task*/) const { return false; }
   // True if the output may be restored from a backup. Its token then counts fewer tuples than the task's log (E10).
   virtual bool may_rewind(TaskId /*task*/) const { return false; }
+  virtual std::optional<Rolling> rolling(TaskId /*task*/) const { return std::nullopt; }  // It is asked for a backlog.
 
   // A stream's readers follow the source's reports, which must not overtake a backlog (I5). Any thread may call these.
   virtual bool awaits_announcement(TaskId /*task*/) const { return false; }  // If true, the sink must not append.

@@ -251,7 +251,7 @@ StatusOr<std::vector<std::optional<uint32_t>>> continue_stages(const RestoredJob
   JobIdentity old_identity = identity_to_compare(old, identity);
   Graph old_graph = old.graph;
   for (TaskSpec& task : old_graph.tasks)  // The client has checked that such a backlog is empty (I5).
-    if (is_on_cluster && task.sink && !rejects_rows(task)) task.sink->keeps_backlog = false;
+    if (is_on_cluster && writes_to_cluster(task)) task.sink->keeps_backlog = false;
   adopt_ends({identity, *graph}, &old_identity, &old_graph);
   RS_RETURN_IF_ERROR(check_needs_no_rebuild({old_identity, old_graph}, {identity, *graph}));
   StatusOr<JobChange> change = continue_job({old_identity, old_graph}, identity, {}, graph);

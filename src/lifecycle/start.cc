@@ -50,6 +50,7 @@ StatusOr<JobPlan> plan_start(const JobSpec& job, const std::vector<ResolvedInput
           graph.tasks[id].outputs[out].backfill = stored.graph.tasks[id].outputs[out].backfill;
           graph.tasks[id].outputs[out].takes_any_order = stored.graph.tasks[id].outputs[out].takes_any_order;
         }
+        if (graph.tasks[id].sink) graph.tasks[id].sink->keeps_backlog = false;
         if (keeps_backlog(stored.graph.tasks[id])) add_backlog(TaskId(static_cast<uint32_t>(id)), &graph);
       }
     } else {

@@ -41,7 +41,7 @@ StatusOr<std::optional<uint64_t>> measure_output(const SinkSpec& sink, const Job
     if (connector.measure == nullptr) return std::nullopt;
     RS_ASSIGN_OR_RETURN(url, parse_url(sink.scheme, sink.path));
     StatusOr<std::optional<uint64_t>> size = connector.measure({.url = url, .settings = sink.settings}, access);
-    const bool may_be_down = sink.connector().rejects_rows && ends.job.any_sink(&SinkSpec::is_view);  // See I5.
+    const bool may_be_down = ends.job.any_sink(&SinkSpec::is_view);  // See I5.
     return may_be_down && error_id(size.status()) == ErrorId::kServerAway ? std::nullopt : size;
   }
   if (sink.is_view()) return 0;
@@ -223,7 +223,7 @@ Status check_same_inputs(const Snapshot& snapshot, const JobEnds& ends) {
 
 Status check_backlogs_fit_cluster(const Snapshot& snapshot) {
   RS_ASSIGN_OR_RETURN(waiting, sinks_with_waiting_rows(snapshot));
-  const auto sink = std::ranges::find_if(waiting, [](const TaskSpec* task) { return !rejects_rows(*task); });
+  const auto sink = std::ranges::find_if(waiting, [](const TaskSpec* task) { return writes_to_cluster(*task); });
   if (sink == waiting.end()) return Ok();
   return snapshot_refused("rows are waiting for " + (*sink)->sink->connector + ":" + (*sink)->sink->path +
                               ", and a job on a cluster keeps no backlog for that sink",

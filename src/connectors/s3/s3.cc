@@ -5,6 +5,7 @@
 #include "codecs/codec.h"
 #include "connectors/registry.h"
 #include "connectors/s3/find_input.h"
+#include "connectors/s3/object_sink.h"
 #include "connectors/s3/ordered_source.h"
 #include "connectors/s3/range_reads.h"
 #include "connectors/s3/settings.h"
@@ -76,8 +77,10 @@ constexpr ExternalSource kFollowedPrefix = {.is_linked = is_linked, .resolve = f
 constexpr ExternalSink kRolledObjects = {
     .is_linked = is_linked,
     .resolve = prepare_output,
+    .open = open_object_sink,
     .make_task = [](const Graph& graph, TaskId id, const TaskWorld& world, const ExternalSinkContext& context)
         -> std::unique_ptr<Task> { return std::make_unique<ObjectSinkTask>(graph, id, world, context); },
+    .rolling = rolling_of,
     .measure = sum_of_sizes,
 };
 }  // namespace

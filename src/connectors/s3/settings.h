@@ -5,6 +5,7 @@
 
 #include "connectors/connector.h"
 #include "connectors/multiline.h"
+#include "engine/sink.h"
 #include "storage/start.h"
 
 namespace rs::s3 {
@@ -40,10 +41,6 @@ storage::Start start_of(const Settings& settings);
 size_t sampled_objects(const Settings& settings);
 int64_t listing_interval_ns(const Settings& settings);
 
-struct Rolling {
-  uint64_t bytes = 0;
-  int64_t age_ns = 0;
-};
 Rolling rolling_of(const Settings& settings);
 
 enum class Compression { kNone, kGzip, kZstd };

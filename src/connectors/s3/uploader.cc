@@ -76,11 +76,13 @@ bool needs_mark(std::string_view lines) {
 std::string root_of(const Url& url) { return url.path.empty() || url.path.ends_with('/') ? url.path : url.path + "/"; }
 
 // The numbers are padded, so that the keys of one job sort in the order of its output.
-ObjectFormat format_of(const ExternalSinkContext& context) {
+ObjectFormat format_of(const ExternalSinkContext& context, bool has_backlog) {
+  const std::string writer =
+      has_backlog ? "99999-b" : absl::StrCat(absl::Dec(context.layout, absl::kZeroPad5), "-", context.task);
   const Uuid& job = context.end.job;
   return {.root = root_of(context.end.url),
           .stem = absl::StrCat("part-", absl::Hex(job.high, absl::kZeroPad16), absl::Hex(job.low, absl::kZeroPad16),
-                               "-", absl::Dec(context.layout, absl::kZeroPad5), "-", context.task),
+                               "-", writer),
           .content = context.content,
           .compression = compression_of(context.end.settings)};
 }

@@ -26,7 +26,8 @@ struct ObjectFormat {
   std::string key(std::string_view directory, uint64_t sequence) const;
 };
 std::string root_of(const Url& url);
-ObjectFormat format_of(const ExternalSinkContext& context);
+// A backlog numbers its objects through all layouts, so they have a stem of their own.
+ObjectFormat format_of(const ExternalSinkContext& context, bool has_backlog = false);
 
 class Uploader {
  public:

@@ -9,7 +9,7 @@
 
 namespace rs {
 namespace {
-constexpr char kPieceEntry = 'P', kDeliveryEntry = 'D';
+constexpr char kPieceEntry = 'P', kDeliveryEntry = 'D', kSealEntry = 'S';
 constexpr uint8_t kInexactPlace = 1, kExactPlace = 2, kLogAndWatermark = 4;
 constexpr uint64_t kPieceOverheadBytes = 256;
 constexpr size_t kBacklogStepBytes = 1U << 20;
@@ -43,10 +43,30 @@ std::string Backlog::delivery_entry(const Delivery& delivery) {
   return entry;
 }
 
+std::string Backlog::seal_entry(const Seal& seal) {
+  std::string entry(1, kSealEntry);
+  for (const uint64_t number :
+       {seal.end.epoch.value, seal.end.pieces, seal.first_object, seal.objects, seal.object_bytes})
+    put_varint(&entry, number);
+  return entry;
+}
+
+uint64_t Backlog::waiting_bytes() const { return line_bytes_ + pieces_.size() * kPieceOverheadBytes; }
+
 void Backlog::count(const Piece& piece, bool is_added) {
-  const uint64_t bytes = piece.lines->size() + kPieceOverheadBytes;
   rows_ = is_added ? rows_ + piece.rows : rows_ - piece.rows;
-  waiting_bytes_ = is_added ? waiting_bytes_ + bytes : waiting_bytes_ - bytes;
+  line_bytes_ = is_added ? line_bytes_ + piece.lines->size() : line_bytes_ - piece.lines->size();
+}
+
+void Backlog::seal_pieces(uint64_t wanted_bytes) {
+  RS_CHECK(!pieces_.empty() && !has_sealed_pieces() && snapshot_next_ == 0, "one seal with lines is open at a time");
+  const uint64_t parts = std::max<uint64_t>(1, (line_bytes_ + wanted_bytes / 2) / wanted_bytes);
+  seal_ = {pieces_.back().end(), seal_.first_object + seal_.objects, 0, (line_bytes_ + parts - 1) / parts};
+  uint64_t bytes = 0;  // Of the present object.
+  for (const Piece& piece : pieces_) {
+    seal_.objects += bytes == 0 ? 1 : 0;
+    bytes = bytes + piece.lines->size() < seal_.object_bytes ? bytes + piece.lines->size() : 0;
+  }
 }
 
 void Backlog::note_delivery(const Delivery& delivery) {
@@ -64,6 +84,10 @@ Status Backlog::fold(std::string_view payload) {
     if (!in.ok() || !in.done()) return damaged_backlog();
     note_delivery(delivery);
     return Ok();
+  }
+  if (kind == kSealEntry) {
+    seal_ = {{Epoch(in.varint()), in.varint()}, in.varint(), in.varint(), in.varint()};
+    return in.ok() && in.done() && seal_.object_bytes > 0 ? Ok() : damaged_backlog();
   }
   Piece piece{.epoch = Epoch(in.varint()), .number = in.varint()};
   piece.rows = in.varint();
@@ -91,6 +115,7 @@ Status Backlog::fold(std::string_view payload) {
 
 StatusOr<bool> Backlog::snapshot_step(const Groups& sink) {
   if (snapshot_next_ == 0) sink(KeyGroup(0), delivery_entry(delivery_));
+  if (snapshot_next_ == 0 && seal_.objects > 0) sink(KeyGroup(0), seal_entry(seal_));
   for (size_t bytes = 0; snapshot_next_ < pieces_.size() && bytes < kBacklogStepBytes; ++snapshot_next_) {
     RS_ASSIGN_OR_RETURN(lines, pieces_[snapshot_next_].lines->read());
     sink(KeyGroup(0), piece_entry(pieces_[snapshot_next_], *lines));

@@ -37,17 +37,29 @@ class Backlog final : public AggregateState {
     uint64_t rows = 0;       // So many it has got from `writer`.
     uint64_t writer = 0;     // A job that continues a snapshot has another one.
   };
+  // For an output with a Rolling: the pieces from the delivery's position up to `end` form these objects (E12c).
+  struct Seal {
+    Position end = {};
+    uint64_t first_object = 0, objects = 0;
+    uint64_t object_bytes = 0;
+  };
 
   // These return payloads for fold(). A piece replaces an earlier one with its number, or without lines removes it.
   static std::string piece_entry(const Piece& piece, std::string_view lines);
   static std::string delivery_entry(const Delivery& delivery);
+  static std::string seal_entry(const Seal& seal);
 
   explicit Backlog(Spool* spool) : spool_(*spool) {}
 
   const std::deque<Piece>& pieces() const { return pieces_; }  // The oldest is the first.
   const Delivery& delivery() const { return delivery_; }
+  const Seal& seal() const { return seal_; }  // The last one.
+  bool has_sealed_pieces() const { return seal_.end > delivery_.position; }
+  // Seals all pieces, in objects of equal size near `wanted_bytes`. REQUIRES: there are some, and none is sealed.
+  void seal_pieces(uint64_t wanted_bytes);
+  uint64_t line_bytes() const { return line_bytes_; }
   void note_delivery(const Delivery& delivery);
-  uint64_t waiting_bytes() const { return waiting_bytes_; }  // It includes the memory that describes the pieces.
+  uint64_t waiting_bytes() const;  // It includes the memory that describes the pieces.
 
   Status fold(std::string_view payload) override;
   StatusOr<bool> snapshot_step(const Groups& sink) override;
@@ -65,7 +77,8 @@ class Backlog final : public AggregateState {
   Spool& spool_;
   std::deque<Piece> pieces_;
   Delivery delivery_;
-  uint64_t rows_ = 0, waiting_bytes_ = 0;
+  Seal seal_;
+  uint64_t rows_ = 0, line_bytes_ = 0;
   size_t snapshot_next_ = 0;  // The piece at which a snapshot continues.
 };
 }  // namespace rs

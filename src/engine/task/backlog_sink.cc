@@ -34,17 +34,28 @@ BacklogSink::BacklogSink(Host host)
     : host_(std::move(host)),
       writer_(hash64(spec().config)),
       started_ns_(host_.world.clock->now_ns()),
+      rolling_(host_.world.sinks->rolling(host_.id)),
       backlog_(host_.spool) {
-  RS_CHECK(host_.world.sinks != nullptr && spec().mode == SinkMode::kToken, "only a sink with appends has a backlog");
+  RS_CHECK(spec().mode == SinkMode::kToken, "only a sink with appends has a backlog");
 }
 
 bool BacklogSink::is_full() const { return !is_draining_ && backlog_.waiting_bytes() >= backlog_limit(host_.graph); }
 
+void BacklogSink::begin_drain() {
+  if (!std::exchange(is_draining_, true)) drain_ns_ = host_.world.clock->now_ns();
+}
+
+// Rows that only wait for the age or the size of their object do not count.
+int64_t BacklogSink::waiting_ns() const {
+  io::Clock& clock = *host_.world.clock;
+  if (rolling_) return backlog_.has_sealed_pieces() ? clock.now_ns() - std::min(sealed_ns_, drain_ns_) : 0;
+  return is_empty() ? 0 : clock.wall_ns() - backlog_.pieces().front().time_ns;
+}
+
 // A new incarnation needs a moment to reach the output, however old its rows are.
 int64_t BacklogSink::patience_ns() const {
   RS_CHECK(!is_empty(), "a row is waiting");
-  io::Clock& clock = *host_.world.clock;
-  return kDrainPatienceNs - std::min(clock.wall_ns() - backlog_.pieces().front().time_ns, clock.now_ns() - started_ns_);
+  return kDrainPatienceNs - std::min(waiting_ns(), host_.world.clock->now_ns() - started_ns_);
 }
 
 Epoch BacklogSink::settled_epoch(bool is_logged) const {
@@ -53,13 +64,37 @@ Epoch BacklogSink::settled_epoch(bool is_logged) const {
   return is_settled ? Epoch(UINT64_MAX) : logged_through_;
 }
 
+bool BacklogSink::is_seal_due(int64_t wall_ns) const {
+  if (!has_unsealed_rows()) return false;
+  return is_draining_ || has_input_ended_ || is_full() || backlog_.line_bytes() >= rolling_.value().bytes ||
+         wall_ns - backlog_.pieces().front().time_ns >= rolling_.value().age_ns;
+}
+
+void BacklogSink::seal_rows() {
+  backlog_.seal_pieces(rolling_.value().bytes);
+  is_seal_durable_ = broken(Variant::kS3UploadBeforeSeal);
+  sealed_ns_ = host_.world.clock->now_ns();
+}
+
+bool BacklogSink::needs_epoch() const { return has_rejected_rows() || is_seal_due(host_.world.clock->wall_ns()); }
+
+void BacklogSink::note_snapshot() {
+  has_unlogged_delivery_ = false;
+  if (has_unsealed_rows()) seal_rows();
+}
+
 Deadline BacklogSink::deadline(const TimeProgress& /*progress*/) {
-  return has_rejected_rows() || has_unlogged_delivery_ ? Deadline{.epoch_micros = 0} : Deadline();
+  if (needs_epoch() || has_unlogged_delivery_) return {.epoch_micros = 0};
+  if (!has_unsealed_rows()) return {};
+  return {.epoch_micros = (backlog_.pieces().front().time_ns + rolling_.value().age_ns) / 1000 + 1};
+}
+
+void BacklogSink::log_entry(std::string entry) {
+  changes_.push_back({.kind = PayloadKind::kEntries, .payload = std::make_shared<const std::string>(std::move(entry))});
 }
 
 Status BacklogSink::log_piece(const Backlog::Piece& piece, std::string_view lines) {
-  changes_.push_back({.kind = PayloadKind::kEntries,
-                      .payload = std::make_shared<const std::string>(Backlog::piece_entry(piece, lines))});
+  log_entry(Backlog::piece_entry(piece, lines));
   return backlog_.fold(*changes_.back().payload);
 }
 
@@ -81,9 +116,11 @@ StatusOr<bool> BacklogSink::run(const ClosedEpoch& closed, io::Wake* /*wake*/) {
                                  *chunk.payload));
   }
   RS_RETURN_IF_ERROR(set_aside_rejected(closed.epoch));
-  if (std::exchange(has_unlogged_delivery_, false))
-    changes_.push_back({.kind = PayloadKind::kEntries,
-                        .payload = std::make_shared<const std::string>(Backlog::delivery_entry(backlog_.delivery()))});
+  if (std::exchange(has_unlogged_delivery_, false)) log_entry(Backlog::delivery_entry(backlog_.delivery()));
+  if (!closed.partial && is_seal_due(host_.world.clock->wall_ns())) {
+    seal_rows();
+    if (!broken(Variant::kS3SealNotLogged)) log_entry(Backlog::seal_entry(backlog_.seal()));
+  }
   logging_through_ = is_empty() ? closed.epoch : backlog_.pieces().front().end().epoch;
   return true;
 }
@@ -123,7 +160,8 @@ Status BacklogSink::note_durable() {
   return Ok();
 }
 
-StatusOr<int64_t> BacklogSink::deliver() {
+StatusOr<int64_t> BacklogSink::deliver(bool is_logged) {
+  is_seal_durable_ |= is_logged;
   const int64_t now_ns = host_.world.clock->now_ns();
   if (sink_ == nullptr && now_ns >= reopen_ns_) {
     last_token_.clear();
@@ -140,7 +178,7 @@ StatusOr<int64_t> BacklogSink::deliver() {
   if (sink_ == nullptr) return reopen_ns_;
   if (!is_empty() && host_.world.sinks->awaits_announcement(host_.id))
     timer_ns = std::min(timer_ns, now_ns + kAnnouncementPollNs);
-  const int64_t left_ns = is_empty() ? 0 : patience_ns();
+  const int64_t left_ns = is_empty() || has_unsealed_rows() ? 0 : patience_ns();
   return left_ns > 0 ? std::min(timer_ns, now_ns + left_ns) : timer_ns;
 }
 
@@ -232,11 +270,13 @@ size_t BacklogSink::appended_pieces() const {
 }
 
 bool BacklogSink::has_pieces_to_append() const {
+  if (rolling_) return backlog_.has_sealed_pieces() && is_seal_durable_ && appends_.empty();
   const size_t next = appended_pieces();
   return next < backlog_.pieces().size() && backlog_.pieces()[next].epoch != next_.epoch;
 }
 
-// An append is one epoch, or a part of one that the output could not take whole. Returns false if none can be made now.
+// An append is one seal, one epoch, or a part of an epoch that the output could not take whole. Returns false if none
+// can be made now.
 StatusOr<bool> BacklogSink::append_next() {
   if (!has_pieces_to_append() || appends_.size() >= kBacklogAppendsAtOnce || has_rejected_rows() || awaits_commit_ ||
       sink_->is_congested() || host_.world.sinks->awaits_announcement(host_.id))
@@ -244,7 +284,10 @@ StatusOr<bool> BacklogSink::append_next() {
   const std::deque<Backlog::Piece>& pieces = backlog_.pieces();
   size_t next = appended_pieces(), end = next;
   uint64_t rest_bytes = 0;
-  for (; end < pieces.size() && pieces[end].epoch == pieces[next].epoch; ++end) rest_bytes += pieces[end].lines->size();
+  const auto continues = [&](const Backlog::Piece& piece) {
+    return rolling_ ? piece.end() <= backlog_.seal().end : piece.epoch == pieces[next].epoch;
+  };
+  for (; end < pieces.size() && continues(pieces[end]); ++end) rest_bytes += pieces[end].lines->size();
   const uint64_t most = sink_->most_append_bytes(),
                  limit = rest_bytes <= most ? most : std::min(most, kBacklogPartBytes);
   Append append;
@@ -255,7 +298,8 @@ StatusOr<bool> BacklogSink::append_next() {
     append.rows += pieces[next].rows;
   }
   const Backlog::Piece& last = pieces[next - 1];
-  append.end = next < end ? last.end() : Backlog::Position{last.epoch};
+  append.end = next < end || rolling_ ? last.end() : Backlog::Position{last.epoch};
+  if (rolling_) sink_->set_objects(backlog_.seal().first_object, backlog_.seal().object_bytes);
   if (next == end && last.watermark != kNoWatermark) sink_->set_watermark(last.watermark);
   appends_.push_back(append);
   uint64_t rows = backlog_.delivery().writer == writer_ ? backlog_.delivery().rows : 0;
@@ -270,8 +314,8 @@ void BacklogSink::report() const {
   counters.state_keys.set(backlog_.keys());
   host_.world.sinks->note_backlog(host_.id, is_empty() ? Epoch(0) : backlog_.pieces().back().epoch,
                                   is_empty() ? Epoch(UINT64_MAX) : backlog_.pieces().front().end().epoch);
-  const int64_t age_ns = is_empty() ? 0 : host_.world.clock->wall_ns() - backlog_.pieces().front().time_ns;
-  counters.symptoms.set_backlog({.rows = backlog_.keys(), .is_full = is_full(), .failure = failure_},
-                                host_.world.clock->now_ns() - age_ns);
+  const uint64_t rows = has_unsealed_rows() ? 0 : backlog_.keys();
+  counters.symptoms.set_backlog({.rows = rows, .is_full = is_full(), .failure = failure_},
+                                host_.world.clock->now_ns() - waiting_ns());
 }
 }  // namespace rs

@@ -29,19 +29,21 @@ class BacklogSink final : public StatefulOperator {
 
   // Moves rows to the output, and returns when it wants the next call, or kNever. It fails only if another process has
   // taken over. REQUIRES: the state has been recovered, and neither an epoch nor a snapshot is being written.
-  StatusOr<int64_t> deliver();
+  // `is_logged` is true if all that the task has appended to its log is durable.
+  StatusOr<int64_t> deliver(bool is_logged);
   void begin_epoch(const ClosedEpoch& closed);  // It precedes the first part of that epoch.
-  void begin_drain() { is_draining_ = true; }
+  void begin_drain();
+  void end_input() { has_input_ended_ = true; }
 
   bool is_full() const;  // The task must close no further epoch. A drain lifts the limit, so that it can end.
   bool is_empty() const { return backlog_.pieces().empty(); }
   bool has_delivered_all() const { return is_empty() && is_open_; }  // The output exists even if it has no row.
-  bool has_rejected_rows() const { return !rejected_.empty(); }      // Only an epoch can pass them on.
-  // A drain brings no further epoch, so a snapshot must record that the last rows have been delivered.
-  bool wants_snapshot() const { return is_draining_ && is_empty() && has_unlogged_delivery_; }
-  void note_snapshot() { has_unlogged_delivery_ = false; }
+  bool needs_epoch() const;  // Only an epoch can pass on rejected rows, or log a seal.
+  // A drain brings no further epoch, so a snapshot must record a seal, and that the last rows have been delivered.
+  bool wants_snapshot() const { return is_draining_ && (is_empty() ? has_unlogged_delivery_ : has_unsealed_rows()); }
+  void note_snapshot();
   // Returns the last epoch that need not hold up a drain: the log says that the output has it, or the output takes too
-  // long. `is_logged` is true if all that the task has appended to its log is durable.
+  // long.
   Epoch settled_epoch(bool is_logged) const;
 
   void chunk(size_t /*in*/, Chunk chunk) override { input_.push_back(without_keys(std::move(chunk))); }
@@ -71,6 +73,12 @@ class BacklogSink final : public StatefulOperator {
   };
 
   const SinkSpecPhysical& spec() const { return host_.graph.tasks[host_.id.value].sink.value(); }
+  bool has_rejected_rows() const { return !rejected_.empty(); }
+  bool has_unsealed_rows() const { return rolling_ && !is_empty() && !backlog_.has_sealed_pieces(); }  // And no others.
+  bool is_seal_due(int64_t wall_ns) const;
+  void seal_rows();
+  int64_t waiting_ns() const;
+  void log_entry(std::string entry);
   Status step_output(int64_t* timer_ns);
   Status take_token();
   void take_commits();
@@ -88,6 +96,7 @@ class BacklogSink final : public StatefulOperator {
   const Host host_;
   const uint64_t writer_;  // See Backlog::Delivery.
   const int64_t started_ns_;
+  const std::optional<Rolling> rolling_;
   Backlog backlog_;
   std::vector<Chunk> input_, changes_;
   Backlog::Position next_;          // The epoch whose commit is not durable yet, if any, and the number of its pieces.
@@ -96,7 +105,9 @@ class BacklogSink final : public StatefulOperator {
   Epoch logged_through_;            // The same, according to the last durable one.
   Results next_results_, results_;  // After the epoch of next_, and after the last durable one.
   bool has_unlogged_delivery_ = false;
-  bool is_draining_ = false;
+  bool is_draining_ = false, has_input_ended_ = false;
+  bool is_seal_durable_ = false;
+  int64_t sealed_ns_ = started_ns_, drain_ns_ = kNever;  // When the last seal was made, and when the drain began.
 
   std::unique_ptr<Sink> sink_;
   std::string last_token_;

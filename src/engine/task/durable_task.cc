@@ -138,7 +138,8 @@ StatusOr<io::Wake> DurableTask::work() {
 }
 
 Status DurableTask::deliver(io::Wake* wake) {
-  RS_ASSIGN_OR_RETURN(timer_ns, backlog_->deliver());
+  if (inbox_.all_final()) backlog_->end_input();
+  RS_ASSIGN_OR_RETURN(timer_ns, backlog_->deliver(!commit_ && !snapshotting_));
   if (timer_ns != kNever && wake->kind == io::Wake::Kind::kIdle) *wake = {io::Wake::Kind::kAt, timer_ns};
   if (!backlog_->wants_snapshot() || commit_ || snapshotting_ || inbox_.all_final()) return Ok();
   backlog_->note_snapshot();
@@ -150,9 +151,9 @@ Status DurableTask::deliver(io::Wake* wake) {
 // I5: after the end of its input, a sink adds epochs of its own until the output or the quarantine has all rows.
 bool DurableTask::can_close_epoch() const {
   if (backlog_ == nullptr) return inbox_.complete();
-  const bool has_rejected_rows = backlog_->has_rejected_rows();
-  if (!inbox_.all_final()) return inbox_.complete() && (!backlog_->is_full() || has_rejected_rows);
-  return outbox_.final_epoch().value == 0 && (backlog_->has_delivered_all() || has_rejected_rows);
+  const bool needs_epoch = backlog_->needs_epoch();
+  if (!inbox_.all_final()) return inbox_.complete() && (!backlog_->is_full() || needs_epoch);
+  return outbox_.final_epoch().value == 0 && (backlog_->has_delivered_all() || needs_epoch);
 }
 
 void DurableTask::control(const Message& message) {

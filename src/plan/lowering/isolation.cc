@@ -21,8 +21,7 @@ ErrorHandling handling_of(const TaskSpec& task) {
 // On a cluster, the streams and files lie in the same store as the log that would hold their backlog.
 bool needs_backlog(const TaskSpec& task, bool is_on_cluster) {
   if (!task.sink || task.sink->refused || task.sink->mode != SinkMode::kToken) return false;
-  return rejects_rows(task) ||
-         (!is_on_cluster && (task.sink->connector == "stream" || task.sink->connector == "hydfs"));
+  return writes_to_cluster(task) ? !is_on_cluster : rejects_rows(task) || task.sink->connector == "s3";
 }
 
 // An error that no deletion takes back may reach a sink only if an update can replace that sink's whole result.
