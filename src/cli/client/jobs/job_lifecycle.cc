@@ -186,13 +186,17 @@ class LifecycleCommand {
     return Ok();
   }
 
+  std::function<bool()> next_interrupt() const {
+    return [&backend = backend_, before = backend_.interrupts()] { return backend.interrupts() != before; };
+  }
+
   // Makes one update for edit(), and returns its answer instead of printing it.
   StatusOr<Json> edit_quietly(const std::string& statements, EditedJob::Mode mode) const {
     std::string printed;
     Console console = console_;
     console.out = [&printed](std::string_view text) { printed += text; };
     console.err = [](std::string_view) {};
-    const std::function<bool()> cancelled = mode == EditedJob::Mode::kUndo ? nullptr : cancelled_;
+    const std::function<bool()> cancelled = mode == EditedJob::Mode::kUndo ? next_interrupt() : cancelled_;
     LifecycleCommand step(command_, console, client_, cancelled);
     step.command_.json = true;
     step.command_.plan = mode == EditedJob::Mode::kPlan;
@@ -211,11 +215,13 @@ class LifecycleCommand {
     const bool is_file = word == "-" || names_script(word, backend_.directory);
     RS_ASSIGN_OR_RETURN(statements, is_file ? read_script(word, console_, backend_) : Query{.text = word});
     statements_ = std::move(statements.text);
-    if (command_.plan || command_.detach) return update();
-    if (!cancelled_)
-      cancelled_ = [&backend = backend_, before = backend_.interrupts()] { return backend.interrupts() != before; };
+    // The copies could not take back what an option changes.
+    RS_ASSIGN_OR_RETURN(options, option_fields(command_));
+    if (command_.plan || command_.detach || !options.empty() || !command_.shipped_files.empty()) return update();
+    if (!cancelled_) cancelled_ = next_interrupt();
     client_->set_cancelled(cancelled_);
     RS_ASSIGN_OR_RETURN(job, find_changeable_job());
+    if (has_ended(job)) return update();
     const auto rows_of = [&](const char* query) { return query_views(job, query, kMostViews); };
     RS_ASSIGN_OR_RETURN(answer, edit_through_pending_views(
                                     statements_, {std::bind_front(&LifecycleCommand::edit_quietly, this), rows_of}));

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "base/error.h"
 #include "base/pending_name.h"
 
@@ -21,40 +22,67 @@ StatusOr<std::map<std::string, ViewHealth>> health_of_views(const EditedJob& job
   return views;
 }
 
-StatusOr<std::optional<Json>> prepare_and_commit(const std::string& statements, const std::vector<std::string>& names,
-                                                 const EditedJob& job) {
-  // Copies remain if their command or connection was killed.
-  RS_ASSIGN_OR_RETURN(before, health_of_views(job));
-  if (std::ranges::any_of(before, [](const auto& view) { return is_pending_name(view.first); }))
-    RS_RETURN_IF_ERROR(job.edit(kDropPendingViews, EditMode::kMake).status());
-  RS_RETURN_IF_ERROR(job.edit(preparing_statements(names, statements), EditMode::kMake).status());
-  RS_ASSIGN_OR_RETURN(views, health_of_views(job));
-  RS_ASSIGN_OR_RETURN(are_healthy, check_pending_views(names, [&views](const std::string& name) {
-                        return views.contains(name) ? std::optional(views.at(name)) : std::nullopt;
-                      }));
-  if (!are_healthy) return std::nullopt;
-  RS_ASSIGN_OR_RETURN(answer, job.edit(committing_statements(statements), EditMode::kMake));
-  return std::optional<Json>(std::in_place, std::move(answer));
+bool is_refusal(const Status& status) {
+  return error_id(status) == ErrorId::kUpdateRefused || error_id(status) == ErrorId::kQuery;
+}
+
+std::string drop_advice() { return std::string("update the job with --edit '") + kDropPendingViews + "'"; }
+
+Status drop_copies(const EditedJob& job) {
+  Status dropped = job.edit(kDropPendingViews, EditMode::kUndo).status();
+  if (is_refusal(dropped))  // An interrupted update has taken effect meanwhile.
+    dropped = job.edit(kDropPendingViews, EditMode::kUndo).status();
+  if (dropped.ok()) return Ok();
+  return make_error(ErrorId::kUpdateRefused,
+                    "the statement has not been made, but its pending views may remain: " + report_of(dropped).message,
+                    {{"next", drop_advice()}});
+}
+
+// Returns false if the copies cannot serve the statements. Unless it returns true, it has dropped them.
+StatusOr<bool> fill_copies(const std::string& statements, const std::vector<std::string>& names, const EditedJob& job) {
+  const StatusOr<Json> prepared = job.edit(preparing_statements(names, statements), EditMode::kMake);
+  if (is_refusal(prepared.status()) || (prepared.ok() && !flag_in(*prepared, "changes_views"))) return false;
+  const auto views = prepared.ok() ? health_of_views(job) : prepared.status();
+  const auto has_copy = [&](const std::string& name) {
+    return views->contains(pending_name(absl::AsciiStrToLower(name)));
+  };
+  if (views.ok() && std::ranges::none_of(names, has_copy))
+    return make_error(ErrorId::kUpdateRefused,
+                      "another statement has dropped the pending views, so nothing has changed",
+                      {{"next", "repeat the command"}});
+  const auto health_of = [&](const std::string& name) {
+    return views->contains(name) ? std::optional(views->at(name)) : std::nullopt;
+  };
+  const StatusOr<bool> are_healthy = views.ok() ? check_pending_views(names, health_of) : views.status();
+  if (!are_healthy.value_or(false)) RS_RETURN_IF_ERROR(drop_copies(job));
+  return are_healthy;
 }
 }  // namespace
 
 StatusOr<std::optional<Json>> edit_through_pending_views(const std::string& statements, const EditedJob& job) {
-  const Json plan = job.edit(statements, EditMode::kPlan).value_or(Json::object());  // The caller meets an error again.
+  RS_ASSIGN_OR_RETURN(plan, job.edit(statements, EditMode::kPlan));
   std::vector<std::string> names;
   for (const Json& name : list_in(plan, "backfilled_views"))
     if (name.is_string()) names.push_back(name.get<std::string>());
   if (names.empty()) return std::nullopt;
-  StatusOr<std::optional<Json>> answer = prepare_and_commit(statements, names, job);
-  if (answer.ok() && answer->has_value()) {
-    for (const char* const field : {"changes", "notices", "warnings"}) answer->value()[field] = list_in(plan, field);
-    return answer;
+  const auto views = health_of_views(job);
+  if (absl::IsCancelled(views.status())) return views.status();
+  if (!views.ok()) return std::nullopt;  // The statements may be what repairs the job.
+  if (std::ranges::any_of(*views, [](const auto& view) { return is_pending_name(view.first); }))
+    return make_error(ErrorId::kUpdateRefused, "another statement is filling its views",
+                      {{"next", "repeat the command when it has ended; if its client was killed, " + drop_advice()}});
+  RS_ASSIGN_OR_RETURN(are_filled, fill_copies(statements, names, job));
+  if (!are_filled) return std::nullopt;
+  StatusOr<Json> answer = job.edit(committing_statements(statements), EditMode::kMake);
+  if (is_refusal(answer.status())) {
+    RS_RETURN_IF_ERROR(drop_copies(job));
+    return std::nullopt;
   }
-  Status undone = job.edit(kDropPendingViews, EditMode::kUndo).status();
-  if (error_id(undone) == ErrorId::kUpdateRefused)  // The interrupted update has taken effect meanwhile.
-    undone = job.edit(kDropPendingViews, EditMode::kUndo).status();
-  const std::optional<ErrorId> error = error_id(answer.status());
-  if (!answer.ok() && error != ErrorId::kUpdateRefused && error != ErrorId::kQuery) return answer;
-  RS_RETURN_IF_ERROR(undone);
-  return std::nullopt;
+  if (absl::IsCancelled(answer.status()))
+    return make_error(ErrorId::kUpdateRefused, "the command has been interrupted, but its change may have been made",
+                      {{"next", "if rainstorm_views still lists a pending view, " + drop_advice()}});
+  RS_RETURN_IF_ERROR(answer.status());
+  for (const char* const field : {"changes", "notices", "warnings"}) (*answer)[field] = list_in(plan, field);
+  return std::optional<Json>(std::in_place, *std::move(answer));
 }
 }  // namespace rs

@@ -10,7 +10,7 @@
 
 namespace rs {
 struct EditedJob {
-  enum class Mode { kPlan, kMake, kUndo };  // kUndo ignores that the command has been interrupted.
+  enum class Mode { kPlan, kMake, kUndo };  // Only a further interrupt ends kUndo.
   // It returns what `update --edit --json` prints, once the new views are filled.
   std::function<StatusOr<Json>(const std::string& statements, Mode mode)> edit;
   std::function<StatusOr<Json>(const char* query)> rows_of;
