@@ -26,7 +26,8 @@ std::vector<EndingBacklog> ending_backlogs(const Graph& before, const Graph& aft
                                            const std::vector<std::optional<uint32_t>>& origins) {
   const GroupGraph old(before), next(after);
   const auto continues = [&](uint32_t former, uint32_t group) {
-    return origins[group] == former &&
+    const SinkSpecPhysical &was = old.task(former).sink.value(), &is = next.task(group).sink.value();
+    return origins[group] == former && was.partitioning == is.partitioning && was.parquet == is.parquet &&
            encode_table_shape(old.shape_of(former)) == encode_table_shape(next.shape_of(group));
   };
   const auto is_removed = [&origins](uint32_t former) {

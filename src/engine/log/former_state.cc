@@ -68,6 +68,7 @@ Status FormerState::read_step() {
   if (!is_read) return Ok();
   TaskHistory& history = histories_.emplace_back(reader_->take());
   reader_.reset();
+  if (stage_.is_sink && !history.snapshot && history.synced) history.epochs.clear();  // That sink kept no backlog.
   Epoch known = history.snapshot ? history.snapshot->record.epoch : Epoch(0);
   std::erase_if(history.epochs, [&](const LoggedEpoch& logged) { return logged.record.epoch <= known; });
   for (LoggedEpoch& logged : history.epochs) {
