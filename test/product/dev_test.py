@@ -111,6 +111,14 @@ class Debian12(Machine):
         self.assertIn("apt-get install -y --no-install-recommends ccache", asked)
         self.assertEqual([line.split()[0] for line in asked], ["sudo", "apt-get", "sudo", "apt-get"])
 
+    def test_an_interrupted_installation_is_completed_first(self):
+        self.install("sudo", SUDO)
+        self.install("dpkg", NOTE.replace("\n", '\ncase $1 in --audit) echo "unpacked: ccache"; exit ;; esac\n', 1))
+        code, _, asked = self.dev("setup", absent="ccache", user=self.person)
+        self.assertEqual(code, 0)
+        self.assertEqual([line for line in asked if not line.startswith("sudo")],
+                         ["dpkg --configure -a", "apt-get update -qq", "apt-get install -y --no-install-recommends ccache"])
+
     def test_without_root_and_sudo_it_says_what_to_run_and_stops(self):
         for command in ("setup", "build", "demo", "test"):
             code, told, asked = self.dev(command, absent="ccache ninja-build", user=self.person)
