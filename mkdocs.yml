@@ -53,6 +53,7 @@ nav:
       - guides/scripts.md
       - guides/views.md
       - guides/change-views.md
+      - guides/alerts.md
       - guides/python.md
       - guides/programs.md
       - guides/operators.md
@@ -79,6 +80,7 @@ nav:
       - connectors/https.md
       - connectors/streams.md
       - connectors/hydfs.md
+      - connectors/sample.md
   - Operating:
       - operating/nodes.md
       - operating/jobs.md

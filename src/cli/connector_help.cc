@@ -48,7 +48,7 @@ std::string help_rows(std::span<const Connector* const> connectors, bool of_sink
 std::string definition_of(const SinkConnector& sink) { return sink.argument.empty() ? "" : "name"; }
 std::string definition_of(const SourceConnector& source) {
   if (source.names == SourceConnector::Names::kNone) return "";
-  if (source.location == Location::kGenerated) return "count";
+  if (source.scheme == "range") return "count";
   return source.patterns ? "paths" : source.names == SourceConnector::Names::kSeveral ? "names" : "name";
 }
 
@@ -66,6 +66,7 @@ struct SchemaPart {
 template <class Connector>
 SchemaPart schema_part(std::span<const Connector* const> connectors, bool of_sink) {
   SchemaPart part{.fields = "", .with_settings = R"({ "required": ["changes"] }, )"};
+  if (of_sink) part.with_settings += R"({ "required": ["alert"] }, )";
   std::vector<std::string_view> settings;
   for (const Connector* connector : connectors) {
     part.fields += schema_field(connector->scheme, definition_of(*connector), connector->summary);

@@ -29,6 +29,7 @@ TEST(ConnectorHelp, EveryConnectorIsInHelpSchemaAndJobFiles) {
   };
   const auto name_for = [](std::string_view scheme, Location location) -> std::string {
     if (scheme == kViewScheme && location == Location::kCluster) return "job/a";
+    if (scheme == "sample") return "orders";
     if (location != Location::kExternal) return location == Location::kGenerated ? "1" : "a";
     return scheme.ends_with("s3") ? "s3://bucket/a/" : std::string(scheme) + "://server/a";
   };

@@ -24,6 +24,7 @@ rainstorm help machines. --job sends a query through the API instead.
   SELECT * FROM rainstorm_views         list the views, their rows and status
   COPY (SUBSCRIBE name) TO STDOUT       get the rows, and then each change
   CREATE [OR REPLACE] ..., DROP ...     edit the script, and update the job
+  CREATE ALERT name FROM view TO 'URL'  say when a key enters or leaves a view
 
 The source view: gives another job the rows and the changes, exactly once. JOB
 is a job on the cluster, or a state on this machine.

@@ -420,13 +420,23 @@ Status read_prompt(const CommandOptions& raw, const Console& console, Invocation
   return Ok();
 }
 
+Query with_edits_of_state(Query given, const CommandOptions& raw, const Console& console, io::Directory* files) {
+  if (raw.listen.empty() || raw.state.empty() || raw.update || raw.fresh) return given;
+  const StatusOr<std::string> folder = state_folder(console, raw.state);
+  const std::optional<std::string> edited =
+      folder.ok() ? edited_script_of_state(*folder, given.text, files) : std::nullopt;
+  return edited ? Query{.text = *edited} : std::move(given);
+}
+
 Status read_sql(CommandOptions raw, const Console& console, const ClientBackend& backend, Invocation* to) {
   to->command = Command::kRun;
   if (raw.words.size() > (raw.script_file.empty() ? 1 : 0))
     return usage("unexpected argument `" + raw.words[raw.script_file.empty() ? 1 : 0] + "`",
                  "put the whole script in double quotes, or read it from a file with -f FILE");
   const bool has_text = !raw.words.empty() && raw.words[0] != "-" && !names_script(raw.words[0], backend.directory);
-  if (has_text) return read_run(raw, console, backend, to, Query{.text = raw.words[0]});
+  if (has_text)
+    return read_run(raw, console, backend, to,
+                    with_edits_of_state({.text = raw.words[0]}, raw, console, backend.directory));
   const std::string path = raw.words.empty() ? raw.script_file : raw.words[0];
   if (path.empty() && raw.state.find(' ') != std::string::npos && sql::looks_like_sql(raw.state))
     return usage("--state requires a name before the script", "rainstorm sql --state NAME \"SCRIPT\"");
@@ -434,6 +444,7 @@ Status read_sql(CommandOptions raw, const Console& console, const ClientBackend&
   const bool is_at_terminal = path.empty() && backend.input_is_terminal;
   if (is_at_terminal && !may_resume) return read_prompt(raw, console, to);
   RS_ASSIGN_OR_RETURN(script, is_at_terminal ? Query() : read_script(path.empty() ? "-" : path, console, backend));
+  script = with_edits_of_state(std::move(script), raw, console, backend.directory);
   if (may_resume && absl::StripAsciiWhitespace(script.text).empty()) {
     RS_ASSIGN_OR_RETURN(folder, state_folder(console, raw.state));
     RS_ASSIGN_OR_RETURN(stored, script_of_state(folder, backend.directory));

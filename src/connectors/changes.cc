@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/error.h"
+#include "connectors/alert.h"
 #include "format/data_type.h"
 
 namespace rs {
@@ -11,14 +12,14 @@ ChangeFormat change_format_named(std::string_view name) {
   if (name == "on" || name == "upserts") return ChangeFormat::kUpserts;
   if (name == "debezium") return ChangeFormat::kDebezium;
   if (name == "events") return ChangeFormat::kEvents;
-  return name == "weights" ? ChangeFormat::kWeights : ChangeFormat::kNone;
+  return name == "weights" || name == kAlertChanges ? ChangeFormat::kWeights : ChangeFormat::kNone;
 }
 
 template <bool kOfSink>
 Status check_change_format(std::string_view value) {
   const ChangeFormat format = change_format_named(value);
   const bool is_of_source = format == ChangeFormat::kDebezium || format == ChangeFormat::kEvents;
-  if (format != ChangeFormat::kNone && !(kOfSink && is_of_source)) return Ok();
+  if (format != ChangeFormat::kNone && !(kOfSink ? is_of_source : value == kAlertChanges)) return Ok();
   return make_error(ErrorId::kBadValue, "changes=" + std::string(value) + ": invalid value",
                     {{"next", kOfSink ? "use weights or upserts" : "use on, upserts, debezium, weights or events"}});
 }
@@ -52,6 +53,9 @@ constexpr Setting kSourceChangeSettings[] = {
 };
 constexpr Setting kSinkChangeSettings[] = {
     {"changes", "weights|upserts", "how rows are taken back", check_change_format<true>},
+    {kAlertSetting, "NAME", "send a message when a key enters the result, and when it leaves", check_alert_name},
+    {kAlertKeySetting, "COLUMN,...|none", "with alert=, the key (that of the result)", check_change_key},
+    {kAlertDelaySetting, "TIME", "with alert=, how long a key must stay before it fires", check_alert_delay},
 };
 }  // namespace
 

@@ -11,6 +11,7 @@
 #include "connectors/kafka/catalog.h"
 #include "connectors/kafka/schemas/reader_schemas.h"
 #include "connectors/kafka/selection.h"
+#include "connectors/sample/sample.h"
 #include "connectors/stream/stream_source.h"
 
 namespace rs {
@@ -126,7 +127,7 @@ bool has_retention(const SourceAddress& source) { return source.scheme == "kafka
 bool has_history(const SourceBinding& source) {
   if (!source.endless || source.keeps_appends_whole) return false;
   if (source.connector == "tail") return source.config.empty();
-  if (source.connector != "kafka") return source.connector == "stream";
+  if (source.connector != "kafka") return source.connector == "stream" || source.connector == sample::kScheme;
   const StatusOr<ExternalEnd> end = decode_end(source.config);
   return end.ok() && !KafkaSelection(end->url.path).is_several();
 }

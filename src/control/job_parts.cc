@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/submitted_job.h"
 #include "lifecycle/backlogs.h"
+#include "operators/ends/gate/gate.h"
 #include "plan/group_graph.h"
 #include "views/definition.h"
 
@@ -75,6 +76,8 @@ JobParts parts_of_graph(const Graph& graph) {
                             task.sink->path.empty() ? "-" : task.sink->path);
     result.writers = groups.tasks(sinks_of_transaction(groups, group).back());
     if (const std::optional<uint32_t> gate = groups.gate_of(group)) {
+      if (const weighted::Alert* const alert = weighted::alert_of(groups.task(*gate)))
+        result.name = sinks.add("alert", alert->name);
       result.reporter = groups.tasks(*gate).front();
       result.place = static_cast<uint32_t>(groups.place_in_gate(group));
     }

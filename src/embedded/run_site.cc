@@ -109,7 +109,7 @@ bool RunSite::is_output(const std::string& path) const {
 
 Status RunSite::look_at_input(size_t number, Listed* found) {
   const SourceSpec& source = job.source_of(number);
-  if (source.is_generated()) found->files.push_back(range_file(source));
+  if (source.scheme == "range") found->files.push_back(range_file(source));
   StatusOr<std::vector<InputPath>> inputs = list_needed_inputs(job, number, directory_);
   if (!inputs.ok() && !options_.state) return inputs.status();
   found->missing = inputs.status();  // A state that has begun knows its files, and may be finished.

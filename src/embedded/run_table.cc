@@ -5,6 +5,7 @@
 #include "connectors/file/inputs.h"
 #include "io/real/signals.h"
 #include "plan/sample/ends.h"
+#include "plan/sample/generated_table.h"
 
 namespace rs {
 namespace {
@@ -53,6 +54,7 @@ StatusOr<SourceTable> recognize_on_cluster(const TableSearch& search, const Stor
 StatusOr<SourceTable> recognize_in_source(const TableSearch& search) {
   const SourceSpec& source = search.job.source;
   if (!source.on_cluster()) return recognize_live(search, [&] { return sample_logs(source, search.directory); });
+  if (source.is_generated()) return recognize_generated(search.job);
   if (source.is_external()) {
     RS_ASSIGN_OR_RETURN(found, search.cluster.resolve_external_source(search.input));
     return std::move(found.table.value());

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
+#include "connectors/alert.h"
 #include "connectors/stdio/pipe_source.h"
 #include "embedded/embedded.h"
 #include "embedded/journal/null_log.h"
@@ -76,9 +77,10 @@ class ScriptedInput final : public io::File {
 void write_to_device(uint32_t branch, bool with_weights, SinkSpec* sink) {
   const bool takes_deletions = sink->connector().takes_deletions;
   if (sink->codec != nullptr || sink->connector().takes_rows) sink->options.clear();
-  std::erase_if(sink->settings,
-                [](const auto& setting) { return setting.first != "changes" || setting.second == "upserts"; });
-  if (with_weights && takes_deletions) sink->settings["changes"] = "weights";
+  std::erase_if(sink->settings, [](const auto& setting) {
+    return setting.first == "changes" ? setting.second == "upserts" : !setting.first.starts_with(kAlertSetting);
+  });
+  if (with_weights && takes_deletions && !is_alert(*sink)) sink->settings["changes"] = "weights";
   sink->codec = nullptr;
   sink->partitions.clear();
   sink->scheme = "file";
@@ -127,7 +129,7 @@ class ScriptedRun {
   StatusOr<ResolvedInput> replace_source(size_t input, JobSpec* job) {
     RS_CHECK(script_.inputs.contains(input), "each input has its first lines");
     SourceSpec& source = job->source_of(input);
-    if (source.is_generated()) {
+    if (source.scheme == "range") {
       RS_ASSIGN_OR_RETURN(resolved, source.connector().resolve(source, nullptr));
       source.dates = {.first_start = script_.wall_ns / kSecond};
       if (source.format == TableFormat::kNone || source.table)

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "codecs/statistics.h"
 #include "connectors/range/range.h"
+#include "connectors/sample/sample.h"
 #include "embedded/run_table.h"
 #include "embedded/sample_statistics.h"
 #include "format/packing.h"
@@ -14,6 +15,7 @@
 #include "io/real/signals.h"
 #include "plan/bind/inputs.h"
 #include "plan/sample/ends.h"
+#include "plan/sample/generated_table.h"
 #include "plan/sample/input_files.h"
 
 namespace rs {
@@ -103,6 +105,11 @@ StatusOr<InputSize> inspect_fixed_files(size_t input, io::Directory* files, JobS
   return size;
 }
 
+InputSize generated_size(const SourceSpec& source) {
+  if (sample::is_sample(source)) return {sample::count_of(source) * sample::kEventBytes, sample::count_of(source)};
+  return {range_file(source).at_start.size, range_count(source)};
+}
+
 StatusOr<InputSize> remote_size(size_t input, const SourceSpec& source, ClusterEnds* ends) {
   if (!source.on_cluster() || source.unbounded()) return InputSize();
   if (!source.is_external()) {
@@ -120,7 +127,11 @@ StatusOr<InputSize> remote_size(size_t input, const SourceSpec& source, ClusterE
 StatusOr<InputSize> inspect_input(size_t input, const InspectionDeps& deps, JobSpec* job) {
   RS_CHECK(input < job->inputs(), "the job has this input");
   SourceSpec& source = job->source_of(input);
-  if (source.is_generated()) return InputSize{range_file(source).at_start.size, range_count(source)};
+  if (sample::is_sample(source)) {
+    RS_ASSIGN_OR_RETURN(table, recognize_generated(input_job(*job, input)));
+    source.table = std::move(table);
+  }
+  if (source.is_generated()) return generated_size(source);
   RS_CHECK(deps.files != nullptr, "other sources may have local files");
   if (!source.on_cluster() && !source.unbounded()) return inspect_fixed_files(input, deps.files, job);
   if (!source.on_cluster()) RS_RETURN_IF_ERROR(list_needed_inputs(*job, input, *deps.files).status());
@@ -140,7 +151,7 @@ StatusOr<InputSize> inspect_input(size_t input, const InspectionDeps& deps, JobS
 }
 
 InputSize size_in_cluster(const SourceSpec& source, const StorageCall& call) {
-  if (source.is_generated()) return {range_file(source).at_start.size, range_count(source)};
+  if (source.is_generated()) return generated_size(source);
   if (!source.on_cluster() || is_live(source)) return {};
   const std::vector<InputFile> files = list_cluster_files(source, call).value_or(std::vector<InputFile>());
   if (files.empty()) return {};

@@ -352,7 +352,8 @@ class Fill::Steps {
     }
   }
 
-  // The old result of a sink that upserts is the state of its converter. That of another one is computed again.
+  // The old result of a sink that upserts is the state of its converter, and that of an alert is the state of its gate.
+  // That of another one is computed again.
   void connect_sink(uint32_t sink, FillNode* gate) {
     const std::optional<uint32_t> origin = setup_.origins[sink];
     const auto place = static_cast<uint32_t>(new_.graph.place_in_gate(sink));
@@ -364,7 +365,7 @@ class Fill::Steps {
     if (origin && old_.prints.of_edges(old) == new_.prints.of_edges(edges)) return;
     connect(&new_, edges, gate);
     replaced_sinks_.push_back(spec.id);
-    if (!origin || broken(Variant::kFillOmitsOldRows)) return;
+    if (!origin || weighted::alert_of(gate->task) != nullptr || broken(Variant::kFillOmitsOldRows)) return;
     const std::optional<uint32_t> converter = new_.graph.converter_of(sink), former = old_.graph.converter_of(*origin);
     const auto columns = [](const FillSide& side, uint32_t group) {
       return encode_table_shape(side.graph.shape_of(group));

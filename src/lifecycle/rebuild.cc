@@ -58,6 +58,11 @@ GatedLines lines_of_sink(const GroupGraph& graph, uint32_t sink) {
   return weighted::gate_of(graph.task(*gate))->sinks.at(graph.place_in_gate(sink)).lines;
 }
 
+bool is_alert_sink(const GroupGraph& graph, uint32_t sink) {
+  const std::optional<uint32_t> gate = graph.gate_of(sink);
+  return gate && weighted::alert_of(graph.task(*gate)) != nullptr;
+}
+
 bool is_result_sink(const TaskSpec& task) { return task.sink && !task.sink->refused && !is_view_sink(task); }
 
 // Adds the work that the states of the old plan need, although their operators stay as they are.
@@ -436,7 +441,8 @@ class Rebuild {
 
   PastRows::Gap gap_of_result(uint32_t old_sink) const {
     const PastRows past(old_, std::vector(old_.size(), true));
-    return old_.converter_of(old_sink) ? PastRows::Gap() : past.gap(old_.edges_of_sink(old_sink));
+    return old_.converter_of(old_sink) || is_alert_sink(old_, old_sink) ? PastRows::Gap()
+                                                                        : past.gap(old_.edges_of_sink(old_sink));
   }
 
   // The writer adds columns to a table that the job has created. For another table, the user must add them.
@@ -479,7 +485,7 @@ class Rebuild {
     filled_.insert(new_.gate_of(sink).value());
     need(new_.gate_of(sink).value(), edges, name);
     if (!origin) return Ok();
-    RS_RETURN_IF_ERROR(check_columns(sink, *origin));
+    if (!is_alert_sink(new_, sink)) RS_RETURN_IF_ERROR(check_columns(sink, *origin));
     const PastRows::Gap lost = gap_of_result(*origin);
     const bool can_leave_rows = !lost.has_deletions && !past_->gap(edges).has_deletions;
     if (!lost.slots.empty() && (options_.history != History::kFromNow || !can_leave_rows))

@@ -5,6 +5,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "connectors/connector.h"
+#include "operators/ends/gate/gate.h"
 #include "operators/verb.h"
 #include "plan/group_graph.h"
 
@@ -16,6 +18,12 @@ Status changed_sink(const std::string& before, const std::string& after) {
   if (!absl::StrContains(after, "postgres://")) return update_refused(why);
   return make_error(ErrorId::kUpdateRefused, why,
                     {{"next", "leave the sink as it is, or start over with --fresh, and with stale=delete after it"}});
+}
+
+Status changed_alert(const std::string& name) {
+  return make_error(
+      ErrorId::kUpdateRefused, "the key, the delay and the options of the alert " + name + " cannot change",
+      {{"next", "drop the alert, and create it again in a second update; its present keys then fire again"}});
 }
 
 std::optional<uint32_t> quarantine_group(const Graph& graph) {
@@ -30,6 +38,7 @@ struct ComparedSink {
   std::string id;  // That of its branch, or empty for the job's last sink.
   uint32_t group = 0;
   const SinkSpecPhysical* spec = nullptr;
+  std::string alert = {};  // Its name, if the sink is an alert.
 };
 
 std::vector<ComparedSink> sinks_of(const ComparedJob& job) {
@@ -38,11 +47,15 @@ std::vector<ComparedSink> sinks_of(const ComparedJob& job) {
     if (is_sink_branch(id)) sinks.push_back({id});
   sinks.emplace_back();
   const std::vector<TaskId> starts = group_starts(job.graph);
+  const GroupGraph groups(job.graph);
   size_t next = 0;
   for (uint32_t group = 0; group < starts.size(); ++group) {
     const std::optional<SinkSpecPhysical>& sink = job.graph.tasks[starts[group].value].sink;
     if (!sink || sink->refused) continue;
     sinks.at(next).group = group;
+    const std::optional<uint32_t> gate = groups.gate_of(group);
+    if (const weighted::Alert* const alert = gate ? weighted::alert_of(groups.task(*gate)) : nullptr)
+      sinks[next].alert = alert->name;
     sinks[next++].spec = &*sink;
   }
   RS_CHECK(next == sinks.size(), "each sink has its tasks");
@@ -86,10 +99,12 @@ Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChang
   for (const ComparedSink& old : old_sinks) {
     if (std::ranges::count(sinks, old.id, &ComparedSink::id) > 0) continue;
     const auto same_output = [&](const ComparedSink& sink) {
-      return sink.spec->path == old.spec->path && sink.spec->connector == old.spec->connector;
+      return sink.spec->path == old.spec->path && sink.spec->connector == old.spec->connector &&
+             (sink.alert == old.alert || !find_sink(sink.spec->connector)->sends_requests);
     };
     if (const auto other = std::ranges::find_if(sinks, same_output); other != sinks.end())
-      return changed_sink(old.id, other->id);
+      return old.alert.empty() || other->alert != old.alert ? changed_sink(old.id, other->id)
+                                                            : changed_alert(old.alert);
     const bool is_written =
         old.spec->mode != SinkMode::kFinal &&
         (old.spec->parquet.empty() || !old.spec->partitioning.empty() || old.spec->mode == SinkMode::kToken);

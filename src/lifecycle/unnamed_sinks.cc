@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/hash.h"
 #include "codecs/codec.h"
+#include "connectors/alert.h"
 #include "plan/query.h"
 #include "rows/expr/lexer.h"
 
@@ -15,9 +16,10 @@ namespace rs {
 namespace {
 
 struct ScriptStatement {
-  std::string verb;    // Its first keyword.
+  std::string verb;    // Its first keyword. CREATE SINK and CREATE ALERT count as COPY.
   std::string target;  // The name that CREATE defines, or the sink of COPY.
   std::string words;   // Without CREATE and OR REPLACE.
+  std::string alert;   // The name after CREATE ALERT.
 };
 
 std::string script_text(const JobSpec& job) {
@@ -40,6 +42,10 @@ std::vector<ScriptStatement> script_statements(const JobSpec& job) {
     }
     ScriptStatement& statement = statements.back();
     if (statement.verb.empty()) statement.verb = word.keyword;
+    if (statement.verb == "create" && statement.target.empty() && (last.keyword == "sink" || last.keyword == "alert")) {
+      statement.verb = "copy";
+      if (last.keyword == "alert" && !word.path.empty()) statement.alert = word.path.back().name;
+    }
     const bool is_name = statement.target.empty() && (last.keyword == "view" || last.keyword == "table");
     if (statement.verb == "create" && is_name && !word.path.empty()) statement.target = word.path.back().name;
     if (statement.verb == "copy" && last.keyword == "to") statement.target = word.text;
@@ -52,6 +58,7 @@ std::vector<ScriptStatement> script_statements(const JobSpec& job) {
 // The target of COPY is [FORMAT:][SCHEME:]PATH, perhaps with partitions and options after it.
 bool defines_sink(const ScriptStatement& statement, const SinkSpec& sink) {
   if (statement.verb == "create") return sink.is_view() && absl::EqualsIgnoreCase(statement.target, sink.path);
+  if (!statement.alert.empty() && statement.alert != alert_name(sink)) return false;
   std::string target = statement.target + " ";
   std::erase_if(target, [](char c) { return c == '"' || c == '\''; });
   const std::string format = sink.codec != nullptr ? std::string(sink.codec->name) : sink.csv ? "csv" : "json";

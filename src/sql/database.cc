@@ -35,7 +35,7 @@ StatusOr<SourceSize> describe_files(const DatabaseUse& use, JobSpec* job) {
   SourceSize size;
   for (size_t input = 0; input < job->inputs(); ++input) {
     SourceSpec& source = job->source_of(input);
-    if (source.is_generated()) continue;
+    if (source.scheme == "range") continue;
     size_t read = 0;
     if (source.scheme != "file" || !absl::SimpleAtoi(source.paths.at(0).text, &read) || read >= use.reads.size())
       return not_a_query();

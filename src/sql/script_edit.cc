@@ -37,7 +37,7 @@ struct ScriptItem {
   StatementKind kind = StatementKind::kQuery;
   std::string name;            // Of what it defines, in lower case.
   std::set<std::string> uses;  // The tables and views.
-  bool is_materialized = false, replaces = false;
+  bool is_materialized = false, replaces = false, is_alert = false;
   std::optional<size_t> kept_setting = {};  // The place in kKeptSettings of the one that it sets.
   KeptValues settings = default_values();   // Those that apply to it, or after it.
 
@@ -47,6 +47,7 @@ struct ScriptItem {
   }
   std::string noun() const {
     if (kind == StatementKind::kView) return is_materialized ? "materialized view" : "view";
+    if (kind == StatementKind::kCopy) return is_alert ? "alert" : "sink";
     return kind == StatementKind::kTable ? "table" : kind == StatementKind::kIndex ? "index" : "macro";
   }
 };
@@ -58,7 +59,8 @@ ScriptItem item_of(const Statement& statement, std::string_view text) {
                   statement.kind == StatementKind::kSet ? "" : statement.definition.name.text,
                   statement.tables,
                   statement.is_materialized,
-                  statement.replaces};
+                  statement.replaces,
+                  statement.is_alert};
   if (split_statements(text).size() == 1)  // It has no semicolon, other than in a comment.
     item.text += absl::StrContains(item.text.substr(item.text.rfind('\n') + 1), "--") ? "\n;" : ";";
   if (item.kind == StatementKind::kIndex) {
@@ -321,9 +323,10 @@ class ScriptEditor {
     const auto is_used = [&item](const ScriptItem& later) {
       return later.kind == StatementKind::kMacro || (later.is_relation() && item.uses.contains(later.name));
     };
-    if (!item.is_relation() ||
-        std::none_of(items_.begin() + static_cast<std::ptrdiff_t>(place) + 1, items_.end(), is_used))
-      return;
+    const auto replaced = items_.begin() + static_cast<std::ptrdiff_t>(place);
+    if (std::none_of(replaced + 1, items_.end(), is_used)) return;
+    if (item.kind == StatementKind::kCopy) std::rotate(replaced, replaced + 1, items_.end());
+    if (!item.is_relation()) return;
     const ScriptItems moved = take_with_dependents({item.name}, place);
     items_.insert(items_.end(), moved.begin(), moved.end());
   }
@@ -345,7 +348,10 @@ class ScriptEditor {
   // Returns an item of the kind that the next words name, which is kQuery if they name none.
   static ScriptItem take_kind(StatementWords* words) {
     ScriptItem wanted{.kind = StatementKind::kView, .is_materialized = words->take(0, {"materialized", "view"})};
-    if (!wanted.is_materialized && !words->take(0, {"view"}))
+    wanted.is_alert = !wanted.is_materialized && words->take(0, {"alert"});
+    if (wanted.is_alert || (!wanted.is_materialized && words->take(0, {"sink"})))
+      wanted.kind = StatementKind::kCopy;
+    else if (!wanted.is_materialized && !words->take(0, {"view"}))
       wanted.kind = words->take(0, {"table"})                                   ? StatementKind::kTable
                     : words->take(0, {"index"})                                 ? StatementKind::kIndex
                     : words->take(0, {"macro"}) || words->take(0, {"function"}) ? StatementKind::kMacro
@@ -420,9 +426,10 @@ class ScriptEditor {
     do names.insert(words->take_name());
     while (words->take(0, {","}));
     if (wanted.kind == StatementKind::kQuery || names.contains("") || words->size() > 0)
-      return make_error(
-          ErrorId::kQuery, "this form of DROP is not supported",
-          {{"next", "write DROP MATERIALIZED VIEW name [CASCADE], or the same for a TABLE, VIEW, INDEX or MACRO"}});
+      return make_error(ErrorId::kQuery, "this form of DROP is not supported",
+                        {{"next",
+                          "write DROP MATERIALIZED VIEW name [CASCADE], or the same for a TABLE, VIEW, INDEX, MACRO, "
+                          "SINK or ALERT"}});
     for (const std::string& name : names) {
       wanted.name = name;
       if (!may_be_missing && find(wanted) == items_.end()) return missing(wanted);
@@ -441,7 +448,7 @@ class ScriptEditor {
       return make_error(
           ErrorId::kUpdateRefused,
           absl::StrCat(*used, " cannot be dropped, because ",
-                       item.is_relation() ? "the " + item.noun() + " " + item.name : "a sink", " uses it"),
+                       !item.name.empty() ? "the " + item.noun() + " " + item.name : "a sink", " uses it"),
           {{"next", "add CASCADE to drop that too"}, {kStateDetail, "2BP01"}});
     }
     return Ok();

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "cli/inspect/stored_lines.h"
 #include "connectors/range/range.h"
+#include "connectors/sample/sample.h"
 #include "plan/bind/inputs.h"
 #include "plan/sample/stored_sample.h"
 #include "storage/partitions.h"
@@ -21,6 +22,13 @@ InputSample sample_of_range(const SourceSpec& source) {
   const uint64_t bytes = range_file(source).at_start.size;
   const SamplePart part = text.size() < bytes ? SamplePart::kFirst : SamplePart::kAll;
   return {part, {{.text = std::move(text)}}, bytes};
+}
+
+InputSample sample_of_events(const SourceSpec& source) {
+  const uint64_t bytes = sample::count_of(source) * sample::kEventBytes;
+  const bool is_whole = !source.unbounded() && bytes <= kSampleBytes;
+  return {
+      is_whole ? SamplePart::kAll : SamplePart::kFirst, {{.text = sample::first_events(source, kSampleBytes)}}, bytes};
 }
 
 StatusOr<InputSample> sample_of_stream(const JobSpec& alone, const StorageCall& call) {
@@ -74,7 +82,7 @@ uint64_t InputSample::lines() const {
 StatusOr<InputSample> sample_input(const JobSpec& job, size_t input, const StorageCall& call) {
   const SourceSpec& source = job.source_of(input);
   RS_CHECK(source.on_cluster(), "local sources were refused");
-  if (source.is_generated()) return sample_of_range(source);
+  if (source.is_generated()) return sample::is_sample(source) ? sample_of_events(source) : sample_of_range(source);
   if (source.is_external() || source.is_view())
     return make_error(ErrorId::kNotYet, "a preview does not read from " + source.scheme + ":",
                       {{"next", job.inputs() == 1 ? "give the preview a sample"

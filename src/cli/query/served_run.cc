@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "api/status_file.h"
 #include "base/error.h"
 #include "cli/run_ui/local_job.h"
@@ -10,10 +11,13 @@
 #include "embedded/state_folder.h"
 #include "io/real/real.h"  // tidy-allow(halves): it takes the clock of a served run, which is never simulated.
 #include "serve/script_change.h"
+#include "sql/compile.h"
 #include "sql/script_edit.h"
 
 namespace rs {
 namespace {
+
+constexpr const char* kFirstScriptFile = "/views/first-script";  // Below the state.
 
 Status cancellation() { return update_refused("the update was cancelled"); }
 
@@ -32,7 +36,7 @@ class ServedRun {
     watch_.observe = [this](const RunView& view) { observe(view); };
     watch_.planned = [this](const UpdateReport& update) { update_ = with_new_notes(update); };
     watch_.serve = [this, serve = watch.serve] {
-      if (!std::exchange(has_served_, true)) serve::forget_requested_change(run_.view_directory, files_);
+      if (!std::exchange(has_served_, true)) forget_earlier_edits();
       if (phase_ == Phase::kUpdating) answer(update_);
       return serve();
     };
@@ -64,6 +68,11 @@ class ServedRun {
  private:
   enum class Phase : uint8_t { kServing, kFilling, kStopping, kUpdating };
 
+  void forget_earlier_edits() {
+    serve::forget_requested_change(run_.view_directory, files_);
+    if (run_.state && (run_.update || run_.fresh)) files_->remove(*run_.state + kFirstScriptFile).IgnoreError();
+  }
+
   void observe(const RunView& view) {
     if (view.is_last) return;
     if (!job_) job_.emplace(run_, view, clock_.get());
@@ -94,6 +103,9 @@ class ServedRun {
     RS_ASSIGN_OR_RETURN(script, script_of_state(run_.state, files_));
     RS_ASSIGN_OR_RETURN(edited, sql::edit_script(script, change.statements));
     RS_ASSIGN_OR_RETURN(next, options_for(edited));
+    if (const std::string first = run_.state.value() + kFirstScriptFile;
+        !change.only_plans && !files_->stat(first).ok())
+      RS_RETURN_IF_ERROR(replace_file(first, script, files_));
     next_ = std::move(next);
     new_notes_ = next_.job.notes;
     std::erase_if(new_notes_, [this](const std::string& note) { return std::ranges::count(run_.job.notes, note) > 0; });
@@ -159,6 +171,15 @@ StatusOr<std::string> script_of_state(const std::optional<std::string>& state, i
   if (script) return *script;
   return make_error(ErrorId::kUpdateRefused, "the job of this state is not a script that serves views",
                     {{"next", "give the whole job, and add --update to change it"}});
+}
+
+std::optional<std::string> edited_script_of_state(const std::string& state, std::string_view given,
+                                                  io::Directory* files) {
+  const auto stripped = [](std::string_view text) { return absl::StripAsciiWhitespace({text.data(), text.size()}); };
+  const StatusOr<std::string> first = io::read_whole(state + kFirstScriptFile, 2 * sql::kMaxScriptBytes, files);
+  if (!first.ok() || stripped(*first) != stripped(given) || !holds_job(state, files)) return std::nullopt;
+  const StatusOr<std::string> stored = script_of_state(state, files);
+  return stored.ok() && *stored != *first ? std::optional(*stored) : std::nullopt;
 }
 
 StatusOr<RunReport> run_served_job(Invocation* invocation, const RunWatch& watch, const Console& console,

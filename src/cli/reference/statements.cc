@@ -33,6 +33,12 @@ ReferenceGroup script_statements() {
                "CREATE MATERIALIZED VIEW big AS FROM 'sales.csv' WHERE amount > 100;\n"
                "CREATE INDEX ON big (city);\n"
                "SELECT count(*) FROM big"},
+              {"CREATE SINK name FROM view | (query) TO 'SINK' [(options)]\n"
+               "CREATE ALERT name FROM view | (query) [KEY (a, b)] [FOR interval] TO 'SINK'",
+               "A sink is a COPY with a name, so that a client can add it to a job that serves views, and drop it. An "
+               "alert sends a message when a key enters a live result, and another when it leaves. With FOR, the key "
+               "must first stay for so long.",
+               "CREATE SINK teams FROM (FROM 'teams.csv') TO 'json:-'"},
               {"CREATE MACRO name(a, b := default) AS expression\n"
                "CREATE MACRO name(a) AS TABLE query",
                "Names an expression or a query with parameters, for the later statements.",

@@ -154,7 +154,7 @@ class CaseRun {
     sql::SourceSize first;
     for (size_t input = 0; input < job->inputs(); ++input) {
       SourceSpec& source = job->source_of(input);
-      if (source.is_generated()) {
+      if (source.scheme == "range") {
         RS_RETURN_IF_ERROR(inspect_input(input, {}, job).status());
         continue;
       }
@@ -177,7 +177,7 @@ class CaseRun {
     const JobSpec& job = run_.job;
     std::set<std::string> sources, all;
     for (size_t input = 0; input < job.inputs(); ++input)
-      if (!job.source_of(input).is_generated()) sources.insert(end_name(job.source_of(input)));
+      if (job.source_of(input).scheme != "range") sources.insert(end_name(job.source_of(input)));
     all = sources;
     for (const SourceSpec& source : lookup_sources(job)) all.insert(end_name(source));
     for (const NamedLines& lines : given) {
@@ -204,7 +204,7 @@ class CaseRun {
       RS_RETURN_IF_ERROR(distribute(step.input, true, &script.steps.emplace_back(Script::Step{step.wait_ns}).lines));
     for (size_t input = 0; input < job.inputs(); ++input) {
       const SourceSpec& source = job.source_of(input);
-      if (!source.is_generated() && !lines_for(end_name(source), false)) return no_input(end_name(source));
+      if (source.scheme != "range" && !lines_for(end_name(source), false)) return no_input(end_name(source));
       script.inputs[input];
     }
     return script;

@@ -18,7 +18,8 @@ bool may_ask(const SubmittedJob& job, const storage::Request& request) {
   const auto* watch = std::get_if<storage::WatchFiles>(&request);
   const auto* list = std::get_if<storage::ListFiles>(&request);
   for (size_t input = 0; input < job.graph.inputs(); ++input) {
-    if (job.graph.source_of(input).connector == kRangeSource.scheme) continue;  // Its name is a number.
+    const SourceConnector* const connector = find_source(job.graph.source_of(input).connector);
+    if (connector != nullptr && connector->location == Location::kGenerated) continue;  // Its name is not a file's.
     const std::vector<std::string>& names = job.graph.source_of(input).names;
     if (const auto* view = std::get_if<storage::ReadView>(&request);
         view && job.graph.source_of(input).connector == kViewScheme)

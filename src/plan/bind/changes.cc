@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/rules.h"
+#include "connectors/alert.h"
 #include "connectors/changes.h"
 #include "operators/aggregate/stats/aggregate_table.h"
 #include "operators/aggregate/stats/plan.h"
@@ -15,6 +16,7 @@
 #include "operators/project/reshape/reshape.h"
 #include "operators/weighted/plan.h"
 #include "operators/weighted/temporal_filter.h"
+#include "plan/bind/alert_sink.h"
 #include "plan/bind/capture.h"
 #include "plan/syntax/spelling.h"
 #include "rows/expr/lexer.h"
@@ -287,6 +289,10 @@ StatusOr<bool> bind_sink_changes(const SinkSpec& sink, const Edge& edge, RowBuil
   if (format != ChangeFormat::kNone && !rows->rules->has_weights)
     return make_error(ErrorId::kBadSink, "a job under the rules of an older version cannot write changes",
                       {{"next", "start a new job, on a cluster after upgrading all nodes"}});
+  if (is_alert(sink)) {
+    RS_RETURN_IF_ERROR(bind_alert_sink(sink, edge, rows));
+    return false;
+  }
   if (format == ChangeFormat::kWeights) {
     if (rows->has_column(kWeightColumn))
       return make_error(ErrorId::kBadSink, "changes=weights adds the column `weight`, but the rows already have one",

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "connectors/alert.h"
 #include "connectors/changes.h"
 #include "format/table/cells.h"
 #include "rows/value/convert.h"
@@ -18,7 +19,8 @@ uint64_t shown_count(int64_t count) { return static_cast<uint64_t>(std::clamp<in
 }  // namespace
 
 bool writes_weights(const SinkSpec& sink, const RowShape& shape) {
-  return change_format_of(sink.settings) == ChangeFormat::kWeights && shape.format != RowShape::Format::kLines;
+  return change_format_of(sink.settings) == ChangeFormat::kWeights && !is_alert(sink) &&
+         shape.format != RowShape::Format::kLines;
 }
 
 CurrentRows::CurrentRows(const RowShape& shape, bool has_line_feeds)

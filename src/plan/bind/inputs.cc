@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/alert.h"
 #include "plan/bind/changes.h"
 #include "plan/bind/lookup_tables.h"
 
@@ -59,7 +60,9 @@ Status check_inputs(const JobSpec& job) {
     const SinkSpec& sink = job.sink_of(branch);
     for (size_t input = 0; input < job.inputs(); ++input)
       RS_RETURN_IF_ERROR(check_no_feedback(job.source_of(input), sink));
-    if (!targets.insert(sink.scheme + ":" + sink.path).second && sink.path != "/dev/null")
+    // Several alerts can share a webhook, because it keeps nothing for its writer.
+    const std::string alert = sink.connector().sends_requests ? " " + alert_name(sink) : "";
+    if (!targets.insert(sink.scheme + ":" + sink.path + alert).second && sink.path != "/dev/null")
       return sink_named_twice(sink.scheme + ":" + sink.path);
   }
   for (const Branch& branch : job.branches) {

@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/hash.h"
 #include "base/rules.h"
+#include "base/time.h"
+#include "connectors/alert.h"
 #include "connectors/changes.h"
 #include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/table_lines.h"
@@ -13,10 +15,13 @@
 #include "operators/ends/flatten/flatten.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/weighted/specs.h"
+#include "plan/bind/alert_sink.h"
 #include "plan/group_graph.h"
 
 namespace rs {
 namespace {
+
+constexpr int64_t kAlertTickNs = 250 * kMillisecond;
 
 // The planner's own calls on a weight or on a finished line cannot fail. Any other call is assumed to.
 bool can_fail(const rows::Step& step) {
@@ -104,6 +109,7 @@ bool needs_gate(const PlannedSink& sink, const PlanOptions& options, const Graph
     return false;
   if (deletes_stale_rows(sink)) return true;
   if (!sink.node->output.has_weights || (sink.node->verb && sink.node->verb->traits().stateful)) return false;
+  if (is_alert(sink.node->sink)) return true;
   if (options.gates != Gates::kNone && graph.rules().omits_unchanged_rows && can_get_unchanged_rows(sink, graph))
     return true;
   const auto can_fail_at = [&graph](const PipelineEnd& end) { return can_fail_before(end, graph); };
@@ -160,6 +166,11 @@ std::optional<PipelineEnd> add_gate(const std::vector<PlannedSink*>& sinks, cons
     }
     spec.sinks.push_back(gated_sink(*sink, spec.sinks.size(), sinks.size()));
     sink->is_repeatable = false;
+  }
+  spec.alert = planned_alert(sinks[0]->node->sink, sinks[0]->node->output);
+  if (spec.alert && spec.alert->delay_micros > 0) {  // A key must fire even while no input comes.
+    int64_t& tick_ns = graph->policy.tick_ns;
+    tick_ns = tick_ns == 0 ? kAlertTickNs : std::min(tick_ns, kAlertTickNs);
   }
   if (writes_rows) append_operator(gate, end_rows_verb(), graph);
   TaskSpec& task = graph->tasks[gate.tasks[0].value];

@@ -1,4 +1,5 @@
 #include "base/rules.h"
+#include "connectors/sample/sample.h"
 #include "plan/lowering/circuits.h"
 #include "plan/plan.h"
 
@@ -289,6 +290,7 @@ class Planner {
     if (source.is_external() || source.is_generated() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
     if (source.scheme == "tail" && source.settings.contains("until")) bound.source.config = source.settings.at("until");
+    if (sample::is_sample(source)) bound.source.config = sample::config_of(source);
     RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
     bind_table_records(job_, input, bound.files, &bound.source);
     if (!source.table || options_.cluster || is_live(source) || bound.files.empty()) return bound;

@@ -4,13 +4,15 @@
 
 #include "base/check.h"
 #include "base/rules.h"
+#include "connectors/sample/sample.h"
 #include "format/data_type.h"
 #include "format/table/marks.h"
 #include "plan/sample/columns.h"
 
 namespace rs {
 bool is_live(const SourceSpec& source) {
-  return source.unbounded() || source.scheme == "stream" || source.is_view() || source.is_external();
+  return source.unbounded() || source.scheme == "stream" || source.is_view() || source.is_external() ||
+         sample::is_sample(source);
 }
 
 std::vector<std::string> names_in_files(const SourceTable& table) {

@@ -7,9 +7,11 @@
 #include "base/check.h"
 #include "base/suggest.h"
 #include "codecs/xlsx/xlsx.h"
+#include "connectors/alert.h"
 #include "connectors/changes.h"
 #include "connectors/external/connection.h"
 #include "connectors/kafka/schemas/settings.h"
+#include "connectors/sample/sample.h"
 #include "io/local_path.h"
 #include "plan/bind/capture.h"
 #include "plan/bind/partitioned_output.h"
@@ -94,7 +96,8 @@ Token place_of_table(Token word, bool of_sink) {
   const std::string place = word.text.substr(colon);
   const SourceConnector* const source = source_of(place);
   const bool has_scheme =
-      of_sink ? sink_named(scheme_of(place)) != nullptr : source != nullptr && source->location != Location::kGenerated;
+      of_sink ? sink_named(scheme_of(place)) != nullptr
+              : source != nullptr && (source->location != Location::kGenerated || sample::names_sample(place));
   const char* const scheme = has_scheme ? "" : "file:";
   word.text = place != "-" ? scheme + place : of_sink ? "stdout:" : "stdin:";
   word.pattern = scheme + word.pattern.substr(std::min(colon, word.pattern.size()));
@@ -306,7 +309,11 @@ Status JobParser::source(TokenSpan element, std::string_view scheme) {
   const SourceConnector* connector = source_of(element.front().text);
   if (connector == nullptr) return unknown_scheme(element.front(), scheme, true);
   own_source().scheme = connector->scheme;
-  if (connector->gives_rows && own_source().format == TableFormat::kNone) own_source().format = TableFormat::kJson;
+  const bool is_sample = sample::is_sample(own_source());
+  if ((connector->gives_rows || is_sample) && own_source().format == TableFormat::kNone)
+    own_source().format = TableFormat::kJson;
+  if (is_sample && (own_source().format != TableFormat::kJson || own_source().codec != nullptr))
+    return fail(ErrorId::kBadSource, element.front(), "sample: gives only JSON", "remove the format before it");
   size_t names = 0;
   for (const Token& word : element) {
     if (connector->location == Location::kExternal && sets_secret(word)) return at_word(word, password_in_job());
@@ -402,6 +409,7 @@ Status JobParser::sink(TokenSpan words, size_t into) {
                 second ? "remove one of them, or make it a branch: ... | tee (> SINK) > SINK"
                        : "put the sink last; quote a path that contains a space");
   }
+  RS_RETURN_IF_ERROR(at_word(word, complete_alert_settings(&own_sink())));
   if (word.text == "-") return Ok();
   if (scheme.empty())
     return fail(ErrorId::kNoScheme, word, "`" + word.text + "` has no scheme, but a sink requires one",

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/rules.h"
+#include "connectors/alert.h"
 #include "plan/job.h"
 #include "plan/syntax/job_text.h"
 #include "rows/expr/lexer.h"
@@ -79,6 +80,7 @@ BoundScript Binder::bind(bool prints_records, bool serves_views, bool stays_live
   serves_views_ = serves_views;
   prints_records_ = prints_records;
   if (pipe_ != nullptr) definitions_.push_back({"input", source({.text = "", .job = pipe_}, 0)});
+  std::set<std::string> sink_names;
   for (const Statement& each : script_.statements) {
     const bool is_last = &each == &script_.statements.back();
     if (!is_last && (each.explains || each.kind == Statement::Kind::kQuery))
@@ -86,6 +88,10 @@ BoundScript Binder::bind(bool prints_records, bool serves_views, bool stays_live
                     "write COPY (SELECT ...) TO 'SINK' for each further result");
     if (pipe_ != nullptr && (each.explains || each.kind == Statement::Kind::kCopy))
       builder_.fail(each.at, "the verb `sql` takes neither COPY nor EXPLAIN", "use `> SINK` or --plan");
+    const Name& name = each.definition.name;
+    if (each.kind == Statement::Kind::kCopy && !name.text.empty() &&
+        !sink_names.insert(absl::AsciiStrToLower(name.text)).second)
+      builder_.fail(name.at, "a sink or an alert `" + name.text + "` already exists", "choose another name");
     if (!builder_.failed()) statement(each);
   }
   if (serves_views && !builder_.failed()) add_view_sinks(stays_live);
@@ -230,6 +236,7 @@ void Binder::add_sink(const Statement& statement) {
   Sink sink{.at = statement.kind == Statement::Kind::kCopy ? statement.text.at : statement.at};
   if (statement.kind == Statement::Kind::kCopy) {
     sink.spec = copy_sink(statement, &table);
+    if (statement.is_alert && !builder_.failed()) make_alert(statement, table, &sink.spec);
     if (builder_.failed()) return;
     sink.keeps_types = sink.spec.json && builder_.rules->has_column_types;
     sink.has_schema =
@@ -240,7 +247,8 @@ void Binder::add_sink(const Statement& statement) {
   sink.relation = table.relation;
   if (access_.database != nullptr)
     for (const NamedColumn& column : table.shown()) access_.database->column_names.push_back(column.name());
-  if (access_.database == nullptr && !sink.spec.is_view() && passes_whole_rows(*table.relation, sink.keeps_types))
+  if (access_.database == nullptr && !sink.spec.is_view() && !is_alert(sink.spec) &&
+      passes_whole_rows(*table.relation, sink.keeps_types))
     sink.whole_table = table;
   else
     sink.columns = result_columns(table, statement.at);

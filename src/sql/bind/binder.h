@@ -165,6 +165,7 @@ class Binder {
   // These are defined in bind_reader.cc and bind_copy.cc.
   Table reader(const TableReference& function, const std::string& format);
   SinkSpec copy_sink(const Statement& copy, Table* table);  // It may add a projection to the table.
+  void make_alert(const Statement& alert, const Table& table, SinkSpec* sink);
 
   // These are defined in bind_expression.cc.
   Expr expression(const Syntax& tree, Block* block);  // Before grouping has been applied.

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/rules.h"
+#include "connectors/alert.h"
 #include "plan/job.h"
 #include "sql/algebra/keys.h"
 #include "sql/algebra/unique_key.h"
@@ -36,6 +37,13 @@ bool Emitter::only_replaces_and_expires(const Relation& relation) const {
 
 SinkSpec Emitter::sink_of_changes(const Sink& sink) {
   SinkSpec spec = sink.spec;
+  if (is_alert(spec)) {
+    const std::string key = key_columns(sink, *builder_.rules);
+    const bool has_one_row = unique_key(sink.relation, KeyCopies::kOnlyItself) == ColumnSet();
+    if (has_one_row || (!key.empty() && key != kNoAlertKey))
+      spec.settings.try_emplace(kAlertKeySetting, has_one_row ? kNoAlertKey : key);
+    return spec;
+  }
   const bool has_key = spec.settings.contains("key");
   if (spec.settings.contains("changes") && (has_key || spec.settings.at("changes") == "weights")) return spec;
   if (spec.is_view() || (spec.connector().takes_deletions && !spec.settings.contains("mode"))) {

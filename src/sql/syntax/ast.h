@@ -141,11 +141,13 @@ struct Statement {
   bool is_materialized = false;
   bool analyzes = false;       // It is EXPLAIN ANALYZE.
   bool lists_tables = false;   // It is SHOW TABLES, a kQuery without a definition.
-  NamedQuery definition = {};  // A table and a setting have only the name, and kQuery and kCopy only the query.
+  bool is_alert = false;       // It is CREATE ALERT, which is a kCopy like CREATE SINK.
+  NamedQuery definition = {};  // A table and a setting have only the name, and a query and COPY only the query.
   // The source, the sink, or the value of a setting. An index has its name here, and its table as its definition.
   Name text = {};
   std::vector<ColumnDefinition> columns = {};
-  std::vector<std::string> primary_key = {};
+  std::vector<std::string> primary_key = {};  // Or the KEY of an alert.
+  std::optional<Syntax> alert_delay = {};
   std::optional<NamedValue> watermark = {};
   // Those of COPY, where a value is a text or a list of texts; or the LiveSettings of a view or of SET.
   std::vector<NamedValue> options = {};

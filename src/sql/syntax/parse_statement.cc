@@ -93,6 +93,7 @@ void ScriptParser::create(Statement* statement) {
   statement->is_materialized = at("materialized");
   if (at_any({"temp", "temporary", "materialized"})) advance();
   if (accept("index")) return create_index(statement);
+  if (at_any({"sink", "alert"})) return create_sink(statement);
   if (accept("macro") || accept("function")) return create_macro(statement);
   if (token_.kind == rows::Lexeme::Kind::kName && !at_any({"table", "view"}))
     refuse("CREATE " + absl::AsciiStrToUpper(token_.text), kForms);
@@ -181,8 +182,31 @@ void ScriptParser::table_element(Statement* table) {
     refuse(absl::AsciiStrToUpper(token_.text), "declare only a name, or a name and a type");
 }
 
+void ScriptParser::create_sink(Statement* statement) {
+  statement->is_alert = at("alert");
+  const std::string_view form =
+      statement->is_alert
+          ? "write CREATE ALERT name FROM view [KEY (a, b)] [FOR INTERVAL '1 minute'] TO 'https://HOST/PATH'"
+          : "write CREATE SINK name FROM view TO 'SINK', or FROM (SELECT ...)";
+  advance();
+  statement->definition.name = identifier("a name");
+  expect("from", form);
+  copied_rows(statement);
+  if (statement->is_alert && accept("key")) {
+    if (!at("(")) fail_expected("the columns of the key in parentheses", form);
+    for (const Name& column : identifiers_if_enclosed()) statement->primary_key.push_back(column.text);
+  }
+  if (statement->is_alert && accept("for")) statement->alert_delay = expression();
+  copy_target(statement, form);
+}
+
 void ScriptParser::copy(Statement* statement) {
-  constexpr std::string_view kForm = "write COPY (SELECT ...) TO 'out.csv', or COPY name TO 'SINK'";
+  copied_rows(statement);
+  if (at("from")) refuse("COPY FROM", "write CREATE TABLE name FROM 'SOURCE'");
+  copy_target(statement, "write COPY (SELECT ...) TO 'out.csv', or COPY name TO 'SINK'");
+}
+
+void ScriptParser::copied_rows(Statement* statement) {
   statement->kind = Statement::Kind::kCopy;
   if (const uint32_t opened = token_.begin; accept("(")) {
     statement->definition.query = query();
@@ -190,9 +214,11 @@ void ScriptParser::copy(Statement* statement) {
   } else {
     statement->definition.query = std::make_shared<const Query>(all_columns_of_table());
   }
-  if (at("from")) refuse("COPY FROM", "write CREATE TABLE name FROM 'SOURCE'");
-  expect("to", kForm);
-  statement->text = quoted_text("a sink", kForm);
+}
+
+void ScriptParser::copy_target(Statement* statement, std::string_view form) {
+  expect("to", form);
+  statement->text = quoted_text("a sink", form);
   accept("with");
   while (at_any({"csv", "header", "delimiter", "null", "quote", "escape"}))  // This is the older form of PostgreSQL.
     statement->options.push_back(copy_option(false));

@@ -46,7 +46,10 @@ class ScriptParser final : public rows::SyntaxParser {
   void view_options(Statement* view);
   void create_index(Statement* statement);
   void table_element(Statement* table);
+  void create_sink(Statement* statement);
   void copy(Statement* statement);
+  void copied_rows(Statement* statement);
+  void copy_target(Statement* statement, std::string_view form);
   NamedValue copy_option(bool is_enclosed);
   void setting(Statement* statement);
 

@@ -21,6 +21,7 @@
 #include "plan/sample/avro_tables.h"
 #include "plan/sample/ends.h"
 #include "plan/sample/external_table.h"
+#include "plan/sample/generated_table.h"
 #include "plan/sample/input_files.h"
 #include "plan/sample/select_files.h"
 #include "plan/syntax/job_text.h"
@@ -86,6 +87,7 @@ StatusOr<SourceTable> recognize_live(const JobSpec& job, std::vector<StageSpec> 
     if (exists && earlier.table && error_id(found.status()) == ErrorId::kServerAway) return *earlier.table;
     return exists ? recognize_table(job, 0, nullptr) : found.status();
   }
+  if (job.source.is_generated()) return recognize_generated(job);
   if (job.source.is_view()) return recognize_view(job, storage_calls(client));
   RS_ASSIGN_OR_RETURN(samples, sample_live_source(job, storage_calls(client)));
   return recognize_followed(job, samples);
@@ -131,7 +133,8 @@ void write_options(size_t input, JobSpec* job) {
     return sink.csv || sink.codec != nullptr || sink.is_external() || sink.is_view();
   };
   const bool has_reader = source.codec == &kAvroCodec && job->rules().resolves_avro_schemas;  // An update compares it.
-  if (!source.is_external() && !source.is_view() && !job->any_sink(uses_types) && !has_reader) table.schema.clear();
+  if (!source.is_external() && !source.is_view() && !source.is_generated() && !job->any_sink(uses_types) && !has_reader)
+    table.schema.clear();
   table.schema = schema_for_rules(table.schema, job->rules());
   if (table.format == TableFormat::kJson && table.schema.empty() && table.syntax.directories.empty() &&
       !flattens_records(*job)) {

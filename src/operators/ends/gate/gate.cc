@@ -13,9 +13,9 @@
 #include "format/text/scan.h"
 #include "operators/aggregate/faults.h"
 #include "operators/aggregate/stats/big_number.h"
+#include "operators/ends/gate/gate_operator.h"
 #include "operators/weighted/net_changes.h"
 #include "operators/weighted/sender.h"
-#include "operators/weighted/weighted_operator.h"
 #include "rows/formats/format.h"
 #include "rows/value/convert.h"
 
@@ -76,10 +76,10 @@ std::string hash_of_row(std::string_view signed_line) {
   return hash;
 }
 
-class GateOperator final : public WeightedOperator {
+class PassingGate final : public GateOperator {
  public:
-  GateOperator(const Gate& gate, const StatefulContext& context)
-      : WeightedOperator(EpochInput::Order::kArrival, context),
+  PassingGate(const Gate& gate, const StatefulContext& context)
+      : GateOperator(gate, context),
         omits_unchanged_rows_(gate.omits_unchanged_rows),
         cursor_(&state_.rows()),
         net_(context.scratch) {
@@ -90,22 +90,6 @@ class GateOperator final : public WeightedOperator {
     }
   }
 
-  std::string row_error() const override {
-    const Status error = first_error();
-    if (error.ok()) return "";
-    const ErrorReport report = report_of(error);
-    return absl::StrFormat("the output is held back by RS%04d: %s", report.row->number, report.message);
-  }
-
-  std::vector<ResultSymptoms> results() const override {
-    std::vector<ResultSymptoms> results;
-    for (const Sink& sink : sinks_) {
-      const Status error = state_.errors().of_owner(sink.spec.id).first();
-      results.push_back({.error = error.ok() ? "" : report_of(error).message});
-    }
-    return results;
-  }
-
  private:
   struct Sink {
     const GatedSink& spec;
@@ -113,25 +97,6 @@ class GateOperator final : public WeightedOperator {
     std::deque<rows::JsonReader> key = {};
   };
 
-  RowErrors with_own_owners(const RowErrors& errors) const override {
-    RowErrors own;
-    for (uint32_t place = 0; place < sinks_.size(); ++place)
-      own.add(errors.of_owner(place).given_to(sinks_[place].spec.id));
-    return own;
-  }
-
-  // The state may still have the errors of a sink that an update has removed.
-  Status first_error() const {
-    Status error;
-    for (const Sink& sink : sinks_) error.Update(state_.errors().of_owner(sink.spec.id).first());
-    return error;
-  }
-
-  bool has_flag(std::string_view flag) { return state_.values(Values::kCurrent).get(flag).has_value(); }
-  void set_flag(std::string_view flag, bool is_set) {
-    if (has_flag(flag) != is_set)
-      is_set ? put_value(Values::kCurrent, {flag, "1"}) : erase_value(Values::kCurrent, flag);
-  }
   bool must_clear(const Sink& sink) { return sink.spec.clears && !has_flag(sink.group); }
 
   Steps apply_epoch() override {
@@ -283,7 +248,8 @@ class GateVerb final : public VerbOf<Gate> {
   using VerbOf::VerbOf;
   std::unique_ptr<AggregateState> make_state() const override { return std::make_unique<WeightedState>(nullptr); }
   std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
-    return std::make_unique<GateOperator>(options(), context);
+    if (options().alert) return make_alert_operator(options(), context);
+    return std::make_unique<PassingGate>(options(), context);
   }
 };
 
@@ -294,6 +260,40 @@ class GateInputVerb final : public VerbOf<GateInput> {
 };
 
 }  // namespace
+
+std::string GateOperator::row_error() const {
+  const Status error = first_error();
+  if (error.ok()) return "";
+  const ErrorReport report = report_of(error);
+  return absl::StrFormat("the output is held back by RS%04d: %s", report.row->number, report.message);
+}
+
+std::vector<ResultSymptoms> GateOperator::results() const {
+  std::vector<ResultSymptoms> results;
+  for (const GatedSink& sink : gate_.sinks) {
+    const Status error = state_.errors().of_owner(sink.id).first();
+    results.push_back({.error = error.ok() ? "" : report_of(error).message});
+  }
+  return results;
+}
+
+RowErrors GateOperator::with_own_owners(const RowErrors& errors) const {
+  RowErrors own;
+  for (uint32_t place = 0; place < gate_.sinks.size(); ++place)
+    own.add(errors.of_owner(place).given_to(gate_.sinks[place].id));
+  return own;
+}
+
+// The state may still have the errors of a sink that an update has removed.
+Status GateOperator::first_error() const {
+  Status error;
+  for (const GatedSink& sink : gate_.sinks) error.Update(state_.errors().of_owner(sink.id).first());
+  return error;
+}
+
+void GateOperator::set_flag(std::string_view flag, bool is_set) {
+  if (has_flag(flag) != is_set) is_set ? put_value(Values::kCurrent, {flag, "1"}) : erase_value(Values::kCurrent, flag);
+}
 
 VerbPtr gate_verb(Gate gate) { return make_verb<GateVerb>(std::move(gate)); }
 VerbPtr gate_input_verb(GateInput input) { return make_verb<GateInputVerb>(input); }
