@@ -194,6 +194,7 @@ paths:
                   append_to: { type: string, description: The only stream that the token can append to. }
                   views_of: { type: string, description: The job whose views are all that the token can query. }
                   single_job: { type: boolean, description: "The server is `rainstorm run --ui`, not a node." }
+                  has_owner: { type: boolean, description: "That job has --listen, so the password in its URL is a token that can change it." }
                   node: { type: string }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/login-codes:
@@ -919,16 +920,80 @@ paths:
               required: [text]
               properties:
                 text: { type: string, maxLength: 65536 }
-                rows: { type: integer, minimum: 1, maximum: 1000 }
-                may_change: { type: boolean, default: false, description: "allow CREATE and DROP, if the token has no restrictions" }
+                rows: { type: integer, minimum: 1, maximum: 10000 }
+                format: { type: string, enum: [csv], description: "instead of `rows`: all rows with a header, up to 32 MiB; formulas are guarded as by a csv: sink" }
+                may_change: { type: boolean, default: false, description: "allow CREATE, ALTER and DROP, and EXPLAIN of them, if the token has no restrictions; the response waits until new views are filled" }
       responses:
         "200":
           description: the rows, all of one epoch
           content:
             application/json: { schema: { $ref: "#/components/schemas/Table" } }
             application/x-ndjson: { schema: { type: object } }
+            text/csv: { schema: { type: string } }
         "404": { $ref: "#/components/responses/Problem" }
         "429": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/graph:
+    get:
+      summary: Get the sources, tables, views and sinks of a job that serves views, and what each of them reads.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+      responses:
+        "200": { description: the graph, content: { application/json: { schema: { $ref: "#/components/schemas/Graph" } } } }
+        "404": { $ref: "#/components/responses/Problem" }
+        "429": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/dashboards:
+    get:
+      summary: List the dashboards of a job by name. A token for the job's views is enough.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+      responses:
+        "200":
+          description: the dashboards
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [dashboards]
+                properties:
+                  dashboards: { type: array, items: { $ref: "#/components/schemas/Dashboard" } }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/dashboards/{name}:
+    get:
+      summary: Get a dashboard. A token for the job's views is enough.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string, maxLength: 100 } }
+      responses:
+        "200": { description: the dashboard, content: { application/json: { schema: { $ref: "#/components/schemas/Dashboard" } } } }
+        "404": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+    put:
+      summary: Create or replace a dashboard. A job can have 20. The response is sent once it is durable.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string, maxLength: 100 } }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [document]
+              properties:
+                document: { type: object, description: "at most 32 KiB, and 7 levels deep" }
+      responses:
+        "200": { description: saved, content: { application/json: { schema: { $ref: "#/components/schemas/Dashboard" } } } }
+        default: { $ref: "#/components/responses/Problem" }
+    delete:
+      summary: Delete a dashboard.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+        - { name: name, in: path, required: true, schema: { type: string, maxLength: 100 } }
+      responses:
+        "200": { description: its name, content: { application/json: { schema: { type: object, properties: { name: { type: string } } } } } }
+        "404": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs/{job}/tap:
     get:
@@ -1235,6 +1300,7 @@ components:
             properties:
               name: { type: string }
               type: { type: string, enum: [text, number, time], description: "of the values in these rows" }
+              kind: { type: string, enum: [text, number, time, boolean], description: "query: it follows from the column's type; a time is a date or a timestamp" }
               key: { type: boolean, description: "present if the column is part of an aggregate's key" }
         rows: { type: array, items: { type: array, items: { type: [string, "null"] } } }
         more: { type: boolean, description: "there are, or may be, further rows" }
@@ -1322,6 +1388,38 @@ components:
             properties:
               name: { type: string }
               type: { type: string, description: "as DESCRIBE shows it" }
+    Dashboard:
+      type: object
+      required: [name, document]
+      properties:
+        name: { type: string }
+        document: { type: object, description: "only the web page interprets it" }
+    Graph:
+      type: object
+      required: [nodes, edges]
+      properties:
+        nodes: { type: array, items: { $ref: "#/components/schemas/GraphNode" } }
+        edges:
+          type: array
+          items: { type: object, required: [from, to], properties: { from: { type: string }, to: { type: string } } }
+    GraphNode:
+      type: object
+      required: [id, name, kind]
+      properties:
+        id: { type: string, description: "unique; the edges refer to it" }
+        name: { type: string }
+        kind: { type: string, enum: [source, table, view, materialized view, sink, alert] }
+        sql: { type: string, description: "the statement that defines it, as it was typed" }
+        served: { type: boolean, description: "present if a query can read it" }
+        columns: { type: array, items: { type: object }, description: "as in a Table" }
+        status: { type: string, description: "as in the parts of a job" }
+        error: { type: string, description: "why it has failed, is down or has stopped" }
+        cause: { type: string, description: "why it has any other status" }
+        rows: { type: integer, description: "if it is served, those that it has now; otherwise those that have passed since its tasks started" }
+        rate: { type: number, description: "rows per second; of a view, changes" }
+        lag_seconds: { type: number }
+        behind_bytes: { type: integer, description: "input that it has yet to get" }
+        rebuilding: { type: object, description: "the members from `status` on, of a new version that is being filled beside it" }
     DraftCheck:
       type: object
       required: [errors, warnings]
@@ -1329,6 +1427,7 @@ components:
         errors: { type: array, items: { $ref: "#/components/schemas/DraftError" } }
         warnings: { type: array, items: { type: string } }
         partial: { type: boolean, description: "present if the check needed a connection to another system, and the token is read-only" }
+        serves_views: { type: boolean, description: "present if the script has a materialized view and does not end with a query, so its job serves views" }
         preview_only: { type: boolean, description: "present if the query is valid only on input that ends, so a submission would be refused; the last warning says why, and there are no stages" }
         sources: { type: array, description: "up to 16 that the text reads and whose columns can be found, also if there are errors", items: { $ref: "#/components/schemas/DraftSource" } }
         endless: { type: boolean, description: "this and the following fields are present only without errors" }

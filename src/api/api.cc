@@ -31,12 +31,26 @@ Status check_parameters(const Route& route, const ApiTarget& target) {
   return Ok();
 }
 
+Status needs_cluster() {
+  return make_error(ErrorId::kApiPath, "this route needs a cluster, but the job runs in one process");
+}
+
+Status check_rights_in_one_process(const Route& route, const ApiRequest& request) {
+  if (admits_read_only_token(route)) return Ok();
+  const bool is_possible = route.path.contains("/dashboards/");
+  if (!request.read_only) return is_possible ? Ok() : needs_cluster();
+  return make_error(ErrorId::kReadOnlyToken, "this login is read-only",
+                    {{"next", is_possible ? "sign in with the password in the URL that --listen prints"
+                                          : "control the job in the terminal where it runs"}});
+}
+
 Status check_rights(const Route& route, const ApiRequest& request) {
   if (route.access == Access::kAnybody) return Ok();
   RS_CHECK(request.caller != nullptr, "the caller was authenticated");
+  if (request.single_job) return check_rights_in_one_process(route, request);
   const Caller& caller = *request.caller;
   if (!caller.views_of.empty())
-    return check_views_route(caller, route.path, request.words.empty() ? "" : request.words[0]);
+    return check_views_route(caller, route.method, route.path, request.words.empty() ? "" : request.words[0]);
   if (!caller.append_to.empty())
     return check_stream_route(caller, route.method, route.path, request.words.empty() ? "" : request.words[0]);
   if (!caller.read_only || admits_read_only_token(route)) return Ok();
@@ -166,8 +180,7 @@ StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const std::optional<Cal
   const auto match = find_route(request->method, target->path, http_status);
   if (!match.ok()) return match.status();
   const Route& found = *match->route;
-  if (!serves(found))
-    return make_error(ErrorId::kApiPath, "this route needs a cluster, but the job runs in one process");
+  if (!serves(found)) return needs_cluster();
   if (found.access != Access::kAnybody && !caller)
     return make_error(ErrorId::kApiToken, "the token is missing, wrong, expired or revoked",
                       {{"next",
@@ -196,6 +209,7 @@ std::optional<Caller> Api::caller_of(const io::HttpRequest& request) const {
   if (request.stranger) return std::nullopt;
   const std::string token(bearer_token(request));
   if (io::same_secret(token, token_)) return Caller{"token", token, false, single_job_paths_.has_value()};
+  if (find_caller_) return find_caller_(token);
   const std::optional<TokenInfo> info = node_.access ? node_.access->authenticate(token) : std::nullopt;
   if (!info) return std::nullopt;
   RS_CHECK(!info->revoked, "a revoked token lets nobody in");

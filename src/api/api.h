@@ -1,6 +1,7 @@
 // The public API of a node: takes what the HTTP server brings, lets in who may, asks the node, and keeps streams going.
 // All of it on the node's loop, which steps it whenever it is woken.
 #pragma once
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -26,7 +27,12 @@ class Api {
   // Limits the API to the page, its login and the routes with these path templates, and makes the token read-only. The
   // page then shows one job and no cluster. The texts must outlive this object.
   void serve_single_job(std::vector<std::string_view> paths);
-  // Returns a code for a link of the form /#login=CODE, which works as long as this object exists.
+  // Lets further callers in after serve_single_job(). The function knows them by their tokens. Those who are not
+  // read-only can change the job's script and its dashboards, and nothing else.
+  using FindCaller = std::function<std::optional<Caller>(const std::string& token)>;
+  void admit_callers(FindCaller find) { find_caller_ = std::move(find); }
+  // Returns a code for a link of the form /#login=CODE, which works as long as this object exists. The first code
+  // depends only on the token.
   std::string login_code() { return logins_.issue(token_, LoginCodes::Use::kLasting); }
 
   // True: there is more to do at once.
@@ -68,6 +74,7 @@ class Api {
   UploadSessions uploads_;
   LoginCodes logins_;
   std::optional<std::vector<std::string_view>> single_job_paths_;
+  FindCaller find_caller_;
   std::map<io::ExchangeId, Late> late_;
   std::map<io::ExchangeId, Stream> streams_;
   std::map<int, uint64_t> answers_;  // by status

@@ -24,9 +24,11 @@ std::string_view bearer_token(const io::HttpRequest& request) {
   return given;
 }
 
-Status check_views_route(const Caller& caller, std::string_view route, std::string_view job) {
+Status check_views_route(const Caller& caller, std::string_view method, std::string_view route, std::string_view job) {
   RS_CHECK(!caller.views_of.empty(), "the caller is limited to the views of a job");
-  if (route == "/api/v1/whoami" || (route == "/api/v1/jobs/{job}/query" && job == caller.views_of)) return Ok();
+  const bool reads_views =
+      route == "/api/v1/jobs/{job}/query" || (method == "GET" && route.starts_with("/api/v1/jobs/{job}/dashboards"));
+  if (route == "/api/v1/whoami" || (reads_views && job == caller.views_of)) return Ok();
   return make_error(ErrorId::kQueryDenied, caller.name + " can only query the views of " + caller.views_of,
                     {{"next", "use a token that was created without --views"}});
 }

@@ -26,7 +26,7 @@ struct Caller {
 std::string_view bearer_token(const io::HttpRequest& request);
 
 // `job` is the first word that fills the template `route`. REQUIRES: the caller has `views_of`. Errors: kQueryDenied.
-Status check_views_route(const Caller& caller, std::string_view route, std::string_view job);
+Status check_views_route(const Caller& caller, std::string_view method, std::string_view route, std::string_view job);
 
 // The following functions require a caller with `append_to`, and fail with kStreamToken.
 

@@ -13,7 +13,7 @@
 namespace rs {
 namespace {
 using InspectionKind = InspectionOrder::Kind;
-constexpr uint64_t kMaxInspectedRows = 1000, kUsualInspectedRows = 200;
+constexpr uint64_t kMaxInspectedRows = 1000, kUsualInspectedRows = 200, kMaxQueriedRows = 10'000;
 constexpr size_t kMaxDraftBytes = size_t{64} << 10, kMaxDraftSampleBytes = size_t{256} << 10;
 constexpr size_t kMaxInspectionBytes = size_t{32} << 20;
 
@@ -32,8 +32,9 @@ class InspectionStream final : public BodySource {
 
 class InspectionReply final : public LateReply {
  public:
-  InspectionReply(std::unique_ptr<Inspection> inspection, bool streams)
-      : inspection_(std::move(inspection)), streams_(streams) {}
+  enum class Body : uint8_t { kObject, kLines, kCsv };
+  InspectionReply(std::unique_ptr<Inspection> inspection, Body body)
+      : inspection_(std::move(inspection)), body_(body) {}
 
   std::optional<StatusOr<ApiReply>> poll(int64_t) override {
     constexpr int kLeastStatus = 200, kLeastError = 400, kLastStatus = 599;
@@ -46,9 +47,10 @@ class InspectionReply final : public LateReply {
     int status = 0;
     const bool has_status =
         absl::SimpleAtoi(output_.substr(0, body), &status) && status >= kLeastStatus && status <= kLastStatus;
-    const bool begins_stream = streams_ && has_status && status < kLeastError;
+    const bool begins_stream = body_ == Body::kLines && has_status && status < kLeastError;
     if (!*ended && !begins_stream) return std::nullopt;
     if (!has_status) return make_error(ErrorId::kInspectionLimit, "the inspector ended without a response");
+    if (body_ == Body::kCsv && status < kLeastError) return csv_reply(output_.substr(body));
     const std::string_view type = begins_stream          ? "application/x-ndjson"
                                   : status < kLeastError ? kJsonType
                                                          : "application/problem+json";
@@ -58,10 +60,24 @@ class InspectionReply final : public LateReply {
   }
 
  private:
+  static StatusOr<ApiReply> csv_reply(std::string text) {
+    if (!text.ends_with(kEndOfCsv))
+      return make_error(ErrorId::kViewsAway, "the result was cut off", {{"next", "try again"}});
+    text.pop_back();
+    return ApiReply{200, "text/csv; charset=utf-8", std::move(text)};
+  }
+
   std::unique_ptr<Inspection> inspection_;
-  const bool streams_;
+  const Body body_;
   std::string output_;
 };
+
+InspectionReply::Body body_of_reply(const InspectionOrder& order) {
+  using enum InspectionReply::Body;
+  if (order.form != InspectionOrder::Form::kRows) return order.form == InspectionOrder::Form::kCsv ? kCsv : kObject;
+  const bool has_all_rows = order.kind == InspectionKind::kQuery && order.rows == 0;
+  return has_all_rows || order.kind == InspectionKind::kFollowTap ? kLines : kObject;
+}
 
 StatusOr<ApiReply> inspect(InspectionOrder order, const ApiRequest& request, const NodeService& node) {
   if (node.inspections == nullptr)
@@ -71,9 +87,7 @@ StatusOr<ApiReply> inspect(InspectionOrder order, const ApiRequest& request, con
   if (!request.words.empty()) order.job = request.words[0];
   RS_ASSIGN_OR_RETURN(inspection, node.inspections->begin(order));
   ApiReply reply;
-  reply.late = std::make_unique<InspectionReply>(
-      std::move(inspection),
-      order.kind == InspectionKind::kFollowTap || (order.kind == InspectionKind::kQuery && order.rows == 0));
+  reply.late = std::make_unique<InspectionReply>(std::move(inspection), body_of_reply(order));
   return reply;
 }
 
@@ -125,17 +139,26 @@ StatusOr<InspectionOrder> read_draft(InspectionKind kind, const Json& body) {
 }
 
 StatusOr<ApiReply> post_job_query(const ApiRequest& request, const NodeService& node) {
-  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"text", "rows", "may_change"}));
+  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"text", "rows", "may_change", "format"}));
   RS_ASSIGN_OR_RETURN(order, read_draft(InspectionKind::kQuery, body));
   RS_ASSIGN_OR_RETURN(may_change, read_boolean(body, "may_change", false));
   order.may_change =
       may_change && !request.read_only && (request.caller == nullptr || request.caller->views_of.empty());
   if (order.text.find('\0') != std::string::npos) return bad_field("text", "a query without the character NUL");
   const Json rows = body.value("rows", Json());
-  if (!rows.is_null() && (!rows.is_number_integer() || rows < 1 || rows > kMaxInspectedRows))
-    return bad_field("rows", absl::StrCat("a number from 1 to ", kMaxInspectedRows));
+  if (!rows.is_null() && (!rows.is_number_integer() || rows < 1 || rows > kMaxQueriedRows))
+    return bad_field("rows", absl::StrCat("a number from 1 to ", kMaxQueriedRows));
   order.rows = rows.is_null() ? 0 : rows.get<uint64_t>();
+  if (body.contains("format")) {
+    if (body["format"] != "csv") return bad_field("format", "csv");
+    if (order.rows > 0) return bad_field("rows", "none with csv; write LIMIT in the query");
+    order.form = InspectionOrder::Form::kCsv;
+  }
   return inspect(std::move(order), request, node);
+}
+
+StatusOr<ApiReply> get_job_graph(const ApiRequest& request, const NodeService& node) {
+  return inspect({.kind = InspectionKind::kQuery, .form = InspectionOrder::Form::kGraph}, request, node);
 }
 
 StatusOr<ApiReply> post_draft_check(const ApiRequest& request, const NodeService& node) {
@@ -179,6 +202,7 @@ std::vector<Route> with_inspection_routes(std::vector<Route> routes) {
        {"GET", "/api/v1/jobs/{job}/quarantine", Access::kUser, 0, {"kind", "rows"}, get_job_quarantine},
        {"GET", "/api/v1/jobs/{job}/tap", Access::kUser, 0, {"stage", "rows", "wait_ms", "follow"}, get_job_tap},
        {"POST", "/api/v1/jobs/{job}/query", Access::kReader, kJobRequestBytes, {}, post_job_query},
+       {"GET", "/api/v1/jobs/{job}/graph", Access::kUser, 0, {}, get_job_graph},
        {"POST", "/api/v1/drafts/check", Access::kReader, kJobRequestBytes, {}, post_draft_check},
        {"POST", "/api/v1/drafts/preview", Access::kReader, kJobRequestBytes, {}, post_draft_preview},
        {"POST", "/api/v1/drafts/submit", Access::kUser, kJobRequestBytes, {}, post_draft_submit}});

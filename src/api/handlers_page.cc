@@ -46,6 +46,7 @@ StatusOr<ApiReply> get_whoami(const ApiRequest& request, const NodeService& node
   if (!caller.append_to.empty()) json["append_to"] = caller.append_to;
   if (!caller.views_of.empty()) json["views_of"] = caller.views_of;
   if (request.single_job) json["single_job"] = true;
+  if (request.single_job && node.dashboards != nullptr) json["has_owner"] = true;
   json["node"] = request.single_job ? "local" : node.members.self().name;
   return json_reply(json);
 }

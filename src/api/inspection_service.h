@@ -23,6 +23,7 @@ struct InspectionOrder {
     kSubmit,
     kQuery
   };
+  enum class Form : uint8_t { kRows, kCsv, kGraph };  // Of the answer to kQuery. A graph needs no text.
   Kind kind = Kind::kResults;
   bool read_only = false;  // Of the caller's token.
   uint64_t rows = 0;       // At most; with kFollowTap, per second. With kQuery, zero asks for a stream of all.
@@ -38,7 +39,11 @@ struct InspectionOrder {
   double rate = 0;
   std::string submitted_by = {};  // The name of the caller's token, if it has one.
   bool may_change = false;        // Of kQuery: it may be CREATE or DROP.
+  Form form = Form::kRows;
 };
+
+// A whole answer in CSV ends with this byte, which is not passed on. Without it, the answer was cut off.
+constexpr char kEndOfCsv = '\0';
 
 // Its output is an HTTP status on a line of its own, followed by the JSON of the response. Destroying it ends the work.
 class Inspection {

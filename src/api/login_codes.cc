@@ -16,7 +16,8 @@ std::string LoginCodes::issue(std::string token, Use use) {
         std::ranges::find_if(entries_, [&](const Entry& each) { return io::same_secret(each.token, token); });
     entries_.erase(own == entries_.end() ? entries_.begin() : own);
   }
-  const std::string purpose = absl::StrCat("rainstorm login ", clock_.wall_ns(), " ", ++issued_);
+  const std::string purpose =
+      absl::StrCat("rainstorm login ", use == Use::kOnce ? clock_.wall_ns() : 0, " ", ++issued_);
   entries_.push_back({io::derive_secret(secret_, purpose).substr(0, kCodeDigits), std::move(token),
                       use == Use::kOnce ? clock_.now_ns() + kLifetimeNs : kNever});
   RS_CHECK(entries_.size() <= kMostCodes, "codes that nobody redeems do not accumulate");

@@ -168,6 +168,7 @@ class StatusService {
 };
 
 class AccessService;
+class DashboardService;
 class InspectionService;
 
 // Borrowed. All belong to the node's loop.
@@ -182,6 +183,7 @@ struct NodeService {
   storage::Service* storage = nullptr;
   StreamService* streams = nullptr;  // Needs `storage`.
   InspectionService* inspections = nullptr;
+  DashboardService* dashboards = nullptr;  // In one process, only a job that serves views has them.
 };
 
 std::string node_id(const NodeInfo& node);  // address, port and generation: "127.0.0.1:7001#3"

@@ -25,6 +25,13 @@ enum class PartState : uint8_t {
   kFailed,
 };
 
+struct PartCount {
+  uint64_t rows = 0;          // That a source has read, or that a view or a sink has got, since their tasks started.
+  int64_t at_ns = 0;          // When they were counted, by the clock of one of those tasks.
+  uint64_t behind_bytes = 0;  // Input that it has yet to get.
+  bool operator==(const PartCount&) const = default;
+};
+
 struct PartStatus {
   PartKind kind = PartKind::kView;
   std::string name = {};
@@ -33,13 +40,18 @@ struct PartStatus {
   std::optional<uint64_t> lag_ms = {};  // Unset if it is not known.
   std::string missing_source = {};      // Of a view or a sink: one of its sources that is down or has stopped.
   uint32_t busy_percent = 0;            // Of a view: its share in the work of the tasks before it.
+  std::optional<PartCount> count = {};  // Unset while one of its tasks does not report.
   bool operator==(const PartStatus&) const = default;
 };
 
 template <class Fields>
+void fields_of(PartCount& count, Fields& f) {
+  f(count.rows, count.at_ns, count.behind_bytes);
+}
+template <class Fields>
 void fields_of(PartStatus& part, Fields& f) {
   f(choice(part.kind, PartKind::kSink), part.name, choice(part.status, PartState::kFailed), part.cause, part.lag_ms,
-    part.missing_source, part.busy_percent);
+    part.missing_source, part.busy_percent, part.count);
 }
 
 std::string_view part_kind_name(PartKind kind);

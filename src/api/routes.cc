@@ -1,9 +1,11 @@
 #include "api/routes.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "api/handlers.h"
 #include "api/handlers_access.h"
+#include "api/handlers_dashboards.h"
 #include "api/handlers_inspection.h"
 #include "api/upload_sessions.h"
 #include "base/check.h"
@@ -63,7 +65,7 @@ std::vector<Route> with_page_routes(std::vector<Route> all) {
                          {"GET", "/api/v1/whoami", Access::kUser, 0, {}, get_whoami},
                          {"POST", "/api/v1/login-codes", Access::kReader, 0, {"local"}, post_login_code},
                          {"POST", "/api/v1/login", Access::kAnybody, kLoginBytes, {}, post_login}});
-  return all;
+  return with_dashboard_routes(std::move(all));
 }
 }  // namespace
 

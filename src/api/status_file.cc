@@ -1,5 +1,6 @@
 #include "api/status_file.h"
 
+#include <cmath>
 #include <cstdlib>
 #include <utility>
 
@@ -28,7 +29,52 @@ void mark_outdated(const std::string& cause, int64_t age_ns, PartStatus* part) {
   part->cause = cause;
   part->missing_source.clear();
 }
+
+Json flows_json(const std::vector<PartFlow>& flows) {
+  Json list = Json::array();
+  for (const PartFlow& flow : flows) {
+    Json json = {{"behind_bytes", flow.behind_bytes}};
+    if (flow.rows) json["rows"] = *flow.rows;
+    if (flow.rate) json["rate"] = *flow.rate;
+    list.push_back(std::move(json));
+  }
+  return list;
+}
+
+std::vector<PartFlow> flows_in(const Json& list) {
+  std::vector<PartFlow> flows;
+  for (const Json& json : list) {
+    PartFlow& flow = flows.emplace_back();
+    const auto has_number = [&json](const char* name) { return json.contains(name) && json[name].is_number(); };
+    if (has_number("rows")) flow.rows = json["rows"].get<uint64_t>();
+    if (has_number("behind_bytes")) flow.behind_bytes = json["behind_bytes"].get<uint64_t>();
+    if (has_number("rate")) flow.rate = json["rate"].get<double>();
+  }
+  return flows;
+}
 }  // namespace
+
+// A count or a clock that goes back belongs to a task that has started again.
+std::vector<PartFlow> StatusFileWriter::measure(const std::vector<PartStatus>& parts) {
+  constexpr int64_t kShortestSpanNs = 900 * kMillisecond;  // Tasks report once a second.
+  const auto former = std::exchange(meters_, {});
+  std::vector<PartFlow> flows;
+  for (const PartStatus& part : parts) {
+    PartFlow& flow = flows.emplace_back();
+    if (!part.count) continue;
+    const PartCount& now = *part.count;
+    const auto known = former.find({part.kind, part.name});
+    const bool goes_on =
+        known != former.end() && now.rows >= known->second.last.rows && now.at_ns >= known->second.last.at_ns;
+    Meter& meter = meters_[{part.kind, part.name}] = goes_on ? known->second : Meter{now};
+    if (const int64_t span_ns = now.at_ns - meter.last.at_ns; span_ns >= kShortestSpanNs) {
+      const double rate = static_cast<double>(now.rows - meter.last.rows) * kSecond / static_cast<double>(span_ns);
+      meter = {now, std::round(rate * 10) / 10};
+    }
+    flow = {now.rows, now.behind_bytes, meter.rate};
+  }
+  return flows;
+}
 
 Status replace_file(const std::string& path, std::string_view bytes, io::Directory* directory) {
   directory->remove(path + ".new").IgnoreError();
@@ -40,7 +86,7 @@ Status replace_file(const std::string& path, std::string_view bytes, io::Directo
 void StatusFileWriter::write(const std::string& views, const JobInfo& job, int64_t wall_ns, io::Directory* directory) {
   Json json = {{"job", job.id}, {"state", job.state}};
   if (job.why) json["why"] = diagnosis_json(*job.why);
-  if (!job.parts.empty()) json["parts"] = parts_json(job.parts);
+  if (!job.parts.empty()) json.update({{"parts", parts_json(job.parts)}, {"flows", flows_json(measure(job.parts))}});
   std::string content = json_line(json);
   if (content == written_ && std::abs(wall_ns - written_wall_ns_) < kRewriteStatusNs) return;
   json["wall_ns"] = wall_ns;
@@ -52,13 +98,14 @@ void StatusFileWriter::write(const std::string& views, const JobInfo& job, int64
 JobStatus read_status_file(const std::string& views, int64_t wall_ns, io::Directory* directory) {
   JobStatus status{.job = io::read_whole(views + kStatusFileSuffix, kMostStatusBytes, directory).value_or(""),
                    .unlisted_view = {.cause = "the job has not reported its status"}};
-  const Json json = Json::parse(status.job, nullptr, false);
+  Json json = Json::parse(status.job, nullptr, false);
   if (!json.contains("wall_ns") || !json["wall_ns"].is_number_integer()) {
     status.job = json_line(silent_job("it has not reported its status yet", {}));
     return status;
   }
   status.wall_ns = json["wall_ns"].get<int64_t>();
   status.parts = parts_in(json);
+  status.flows.resize(status.parts.size());
   if (const int64_t age_ns = std::abs(wall_ns - status.wall_ns); age_ns > kOldestStatusNs) {
     const std::string cause = absl::StrCat("the last report is ", age_ns / kSecond, " s old");
     for (PartStatus& part : status.parts) mark_outdated(cause, age_ns, &part);
@@ -66,6 +113,10 @@ JobStatus read_status_file(const std::string& views, int64_t wall_ns, io::Direct
     status.job = json_line(silent_job(cause, status.parts));
     return status;
   }
+  if (std::vector<PartFlow> flows = flows_in(json.value("flows", Json::array())); flows.size() == status.parts.size())
+    status.flows = std::move(flows);
+  json.erase("flows");
+  status.job = json_line(json);
   // Without a leader, nothing is known about the parts, but the diagnosis names what is missing.
   const Json text = json.value(Json::json_pointer("/why/text"), Json());
   if (json.value("state", Json()) == "WAITING" && text.is_string())

@@ -342,7 +342,7 @@ int Commands::run() {
   if (invocation_.listen) {
     server.emplace(*invocation_.listen, &invocation_.run);
     if (const Status opened = server->open(); !opened.ok()) return fail(opened);
-    if (page) page->answer_queries([&server](const InspectionOrder& order) { return server->query(order); });
+    if (page) page->show_views(&*server);
     watching.serve = [&]() -> Status {
       RS_ASSIGN_OR_RETURN(logins, server->start());
       for (const std::string& login : logins) console_.err(note_line(login, invocation_.json));

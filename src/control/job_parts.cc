@@ -49,6 +49,22 @@ std::vector<TaskId> tasks_before(const GroupGraph& groups, GroupEdges edges) {
   return tasks;
 }
 
+std::vector<JobParts::Count> counts_of_edges(const GroupGraph& groups, const GroupEdges& edges) {
+  std::vector<JobParts::Count> counts;
+  for (const GroupEdge* edge : edges)
+    for (const TaskId sender : groups.tasks(edge->from))
+      counts.push_back({sender, static_cast<uint32_t>(edge->output - groups.task(edge->from).outputs.data())});
+  return counts;
+}
+
+std::vector<JobParts::Count> counts_of_input(const Graph& graph, uint32_t slot) {
+  std::vector<JobParts::Count> counts;
+  counts.reserve(graph.sources.size());
+  for (const TaskId reader : graph.sources)
+    counts.push_back({reader, static_cast<uint32_t>(graph.tasks[reader.value].outputs.size()) + slot});
+  return counts;
+}
+
 }  // namespace
 
 JobParts parts_of_graph(const Graph& graph) {
@@ -60,7 +76,9 @@ JobParts parts_of_graph(const Graph& graph) {
     const TaskSpec& task = groups.task(group);
     if (!task.sink || task.sink->refused) continue;
     const GroupEdges edges = is_view_sink(task) ? groups.edges_of_view(views) : groups.edges_of_sink(group);
-    JobParts::Result result{.inputs = groups.inputs_before(edges), .tasks = tasks_before(groups, edges)};
+    JobParts::Result result{.inputs = groups.inputs_before(edges),
+                            .tasks = tasks_before(groups, edges),
+                            .counts = counts_of_edges(groups, edges)};
     if (is_view_sink(task)) {
       result.name = task.sink->path;
       result.reporter = views_task(graph);
@@ -82,7 +100,8 @@ JobParts parts_of_graph(const Graph& graph) {
   }
   for (uint32_t slot = 0; slot < graph.inputs(); ++slot)
     if (!graph.source_of(slot).is_dropped && (idle_inputs >> slot & 1) == 0)
-      parts.sources.push_back({sources.add(graph.source_of(slot).connector, first_name_of_input(graph, slot)), slot});
+      parts.sources.push_back({sources.add(graph.source_of(slot).connector, first_name_of_input(graph, slot)), slot,
+                               counts_of_input(graph, slot)});
   return parts;
 }
 }  // namespace rs

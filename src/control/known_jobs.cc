@@ -14,6 +14,7 @@ void KnownJobs::take(const io::MetaSnapshot& snapshot) {
   std::set<std::string> there;
   aliases_.clear();
   task_homes_.clear();
+  dashboards_.clear();
   for (const io::MetaEntry& entry : snapshot.entries) {
     there.insert(entry.key.substr(kJobKeys.size()));
     take(entry);
@@ -32,6 +33,7 @@ void KnownJobs::take(const io::MetaChange& change) {
     jobs_.erase(key.substr(kJobKeys.size()));
     aliases_.erase(key);
     task_homes_.erase(key);
+    dashboards_.erase(key);
   }
   watched_ = change.at;
 }
@@ -44,6 +46,10 @@ void KnownJobs::take(const io::MetaEntry& entry) {
   }
   if (entry.key.starts_with(kTaskHomeKeys)) {
     task_homes_[entry.key] = entry.value;
+    return;
+  }
+  if (entry.key.starts_with(kDashboardKeys)) {
+    dashboards_[entry.key] = entry.value;
     return;
   }
   StatusOr<JobRecord> record = decode_record(entry.value);
@@ -108,6 +114,25 @@ std::map<std::string, std::string> KnownJobs::names() const {
   for (const auto& [key, alias] : aliases_)
     if (key.starts_with(kNameKeys)) names[alias.job] = key.substr(kNameKeys.size());
   return names;
+}
+
+std::map<std::string, std::string> KnownJobs::dashboards(const std::string& id) const {
+  const std::string prefix = dashboard_key(id, "");
+  std::map<std::string, std::string> documents;
+  for (auto each = dashboards_.lower_bound(prefix); each != dashboards_.end() && each->first.starts_with(prefix);
+       ++each)
+    documents[each->first.substr(prefix.size())] = each->second;
+  return documents;
+}
+
+std::vector<io::MetaTransaction> KnownJobs::remove_stale_dashboards() const {
+  std::vector<io::MetaTransaction> removals;
+  for (const auto& [key, document] : dashboards_) {
+    const size_t begin = kDashboardKeys.size();
+    const std::string id = key.substr(begin, key.find('/', begin) - begin);
+    if (find(id) == nullptr) removals.push_back({{{job_key(id), {}}}, {{key, std::nullopt, {}}}});
+  }
+  return removals;
 }
 
 bool runs_on(const JobRecord& record, const Uuid& node) {

@@ -31,6 +31,11 @@ constexpr std::string_view kSyncKey = "jobs/sync";
 // this key is kept among the records.
 constexpr std::string_view kTaskHomeKeys = "jobs/home/";
 inline std::string task_home_key(const Uuid& node) { return std::string(kTaskHomeKeys) + uuid_text(node); }
+// The dashboards of a job have a key each. They are deleted after its record.
+constexpr std::string_view kDashboardKeys = "jobs/dashboard/";
+inline std::string dashboard_key(const std::string& job, const std::string& name) {
+  return std::string(kDashboardKeys) + job + "/" + name;
+}
 
 class KnownJobs {
  public:
@@ -54,6 +59,9 @@ class KnownJobs {
   const KnownJob* resolve(const std::string& id_or_name) const;  // Null if there is no such job, or it was removed.
   std::map<std::string, std::string> names() const;              // By job id.
 
+  std::map<std::string, std::string> dashboards(const std::string& id) const;  // Their documents, by name.
+  std::vector<io::MetaTransaction> remove_stale_dashboards() const;            // Those of jobs without a record.
+
  private:
   void take(const io::MetaEntry& entry);
   void take(JobRecord record, io::Revision revision);
@@ -61,6 +69,7 @@ class KnownJobs {
   std::map<std::string, KnownJob> jobs_;
   std::map<std::string, JobAlias> aliases_;
   std::map<std::string, std::string> task_homes_;  // By key.
+  std::map<std::string, std::string> dashboards_;  // By key.
   io::Revision watched_;                           // the watch has shown everything up to here
   bool complete_ = false;
 };

@@ -43,6 +43,22 @@ TEST_F(KnownJobsTest, TheNewerRecordCountsWhicheverWayItCame) {
   EXPECT_EQ(job().record, first) << "from the meta store";
 }
 
+TEST_F(KnownJobsTest, DashboardsAreRemovedAfterTheRecordOfTheirJob) {
+  const std::string key = dashboard_key("j1", "a/b");
+  snapshot(3, {entry(1), {key, "{}", io::Revision(2)}});
+  EXPECT_EQ(jobs_.dashboards("j1"), (std::map<std::string, std::string>{{"a/b", "{}"}}));
+  EXPECT_TRUE(jobs_.dashboards("j").empty());
+  EXPECT_TRUE(jobs_.remove_stale_dashboards().empty());
+  jobs_.take(io::MetaChange{std::string(kJobKeys), io::Revision(4), {}, {job_key("j1")}});
+  const std::vector<io::MetaTransaction> removals = jobs_.remove_stale_dashboards();
+  ASSERT_EQ(removals.size(), 1u);
+  EXPECT_EQ(removals[0].compares.at(0).key, job_key("j1"));
+  EXPECT_EQ(removals[0].writes.at(0).key, key);
+  EXPECT_FALSE(removals[0].writes[0].value);
+  jobs_.take(io::MetaChange{std::string(kJobKeys), io::Revision(5), {}, {key}});
+  EXPECT_TRUE(jobs_.remove_stale_dashboards().empty());
+}
+
 TEST_F(KnownJobsTest, AnEndpointBelongsToAnIncarnation) {
   snapshot(1, {entry(1)});
   EXPECT_TRUE(update(1, {"a", ""}));

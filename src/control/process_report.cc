@@ -54,7 +54,8 @@ void report_fields(char format, ProcessReport& report, Fields& f) {
   report.isolates_failures = true;
   f(report.parts, report.fill);
   for (TaskFacts& task : report.tasks)
-    f(task.symptoms.inputs, task.symptoms.results, task.symptoms.busy_percent, task.outage, task.symptoms.backlog);
+    f(task.symptoms.inputs, task.symptoms.results, task.symptoms.busy_percent, task.outage, task.symptoms.backlog,
+      task.counts);
 }
 }  // namespace
 
@@ -64,12 +65,20 @@ void fields_of(TaskFacts& facts, Fields& f) {
     facts.state_bytes, facts.busy_ns, facts.blocked_ns);
 }
 template <class Fields>
+void fields_of(RowCount& count, Fields& f) {
+  f(count.tuples, count.bytes);
+}
+template <class Fields>
+void fields_of(JobParts::Count& count, Fields& f) {
+  f(count.task, count.place);
+}
+template <class Fields>
 void fields_of(JobParts::Source& source, Fields& f) {
-  f(source.name, source.slot);
+  f(source.name, source.slot, source.counts);
 }
 template <class Fields>
 void fields_of(JobParts::Result& result, Fields& f) {
-  f(result.name, result.inputs, result.tasks, result.writers, result.reporter, result.place);
+  f(result.name, result.inputs, result.tasks, result.writers, result.reporter, result.place, result.counts);
 }
 template <class Fields>
 void fields_of(JobParts& parts, Fields& f) {

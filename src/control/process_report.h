@@ -16,6 +16,11 @@ namespace rs {
 // ProcessReport::failure begins with this while a process that is healthy waits for the server of a source or sink.
 constexpr std::string_view kServerWaitMark = "a server: ";
 
+struct RowCount {
+  uint64_t tuples = 0, bytes = 0;
+  bool operator==(const RowCount&) const = default;
+};
+
 struct TaskFacts {  // since its incarnation started
   TaskId task;
   uint64_t tuples_in = 0, tuples_out = 0, bytes_in = 0;
@@ -24,14 +29,22 @@ struct TaskFacts {  // since its incarnation started
   int64_t busy_ns = 0, blocked_ns = 0;
   TaskSymptoms symptoms = {};  // Sent only together with ProcessReport::metrics.
   std::string outage = {};     // Why it waits for a server. Sent only by a job that isolates failures.
+  // What it has sent to each output. A source adds the lines that it has read from each input. Sent like `outage`.
+  std::vector<RowCount> counts = {};
   bool operator==(const TaskFacts&) const = default;
 };
 
 // The sources, views and sinks that people see of a job, and where the reports tell about each.
 struct JobParts {
+  struct Count {
+    TaskId task;
+    uint32_t place = 0;  // In its TaskFacts::counts.
+    bool operator==(const Count&) const = default;
+  };
   struct Source {
     std::string name = {};
-    uint32_t slot = 0;  // Its place in the pacer's TaskSymptoms::inputs.
+    uint32_t slot = 0;               // Its place in the pacer's TaskSymptoms::inputs.
+    std::vector<Count> counts = {};  // Their sum is the number of its rows.
     bool operator==(const Source&) const = default;
   };
   struct Result {  // A view or a sink.
@@ -41,6 +54,7 @@ struct JobParts {
     std::vector<TaskId> writers = {};     // The tasks of a sink.
     std::optional<TaskId> reporter = {};  // The task that has it in TaskSymptoms::results, at `place`.
     uint32_t place = 0;
+    std::vector<Count> counts = {};  // Their sum is the number of rows that were sent to it.
     bool is_view() const { return writers.empty(); }
     bool operator==(const Result&) const = default;
   };
@@ -58,7 +72,7 @@ struct WorkCounts {  // What one incarnation of a process has done, including re
   bool operator==(const WorkCounts&) const = default;
 };
 
-struct OutputFacts {   // One OutputSpec of the first task of a process.
+struct OutputFacts {   // One OutputSpec of the first task of a process, or one that leaves it from a later task.
   uint32_t stage = 0;  // The stage that receives it. That is the process's own if the output leads to its sink.
   Routing routing = Routing::kOne;
   bool refused = false;

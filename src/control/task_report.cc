@@ -79,8 +79,8 @@ void add_work(const TaskCounters& counters, bool is_first, int64_t wall_ns, Proc
   if (is_first) {
     work.tuples_in = since_start(counters.tuples_in, counters.tuples_before);
     work.bytes_in = since_start(counters.bytes_in, counters.bytes_before);
-    RS_CHECK(counters.outputs.size() == metrics->outputs.size(), "the counters are those of the described task");
-    for (size_t i = 0; i < counters.outputs.size(); ++i) {
+    RS_CHECK(counters.outputs.size() >= metrics->outputs.size(), "the counters are those of the described task");
+    for (size_t i = 0; i < metrics->outputs.size(); ++i) {
       OutputFacts& output = metrics->outputs[i];
       output.tuples = counters.outputs[i].tuples.get();
       output.bytes = counters.outputs[i].bytes.get();
@@ -168,7 +168,24 @@ void add_member_counters(TaskId task, const TaskCounters& counters, int64_t now_
                            .busy_ns = static_cast<int64_t>(counters.busy_ns.get()),
                            .blocked_ns = static_cast<int64_t>(counters.blocked_ns.get()),
                            .symptoms = counters.symptoms.get(now_ns)});
-  if (report->isolates_failures)
-    report->tasks.back().symptoms.busy_percent = counters.symptoms.sample_busy_percent(counters.busy_ns.get(), now_ns);
+  if (!report->isolates_failures) return;
+  TaskFacts& facts = report->tasks.back();
+  facts.symptoms.busy_percent = counters.symptoms.sample_busy_percent(counters.busy_ns.get(), now_ns);
+  for (const OutputCounters& output : counters.outputs)
+    facts.counts.push_back({output.tuples.get(), output.bytes.get()});
+}
+
+void add_later_outputs(const SubmittedJob& job, ProcessReport* report) {
+  if (report->tasks.size() < 2) return;
+  const std::vector<uint32_t> stages = stages_by_task(job);
+  for (const TaskFacts& task : std::span(report->tasks).subspan(1)) {
+    const std::vector<OutputSpec>& outputs = job.graph.tasks[task.task.value].outputs;
+    for (size_t i = 0; i < std::min(outputs.size(), task.counts.size()); ++i) {
+      const uint32_t stage = stages[job.graph.channels[outputs[i].channels.at(0).value].to.value];
+      if (stage != report->stage)
+        report->metrics.value().outputs.push_back(
+            {stage, outputs[i].routing, outputs[i].refused, task.counts[i].tuples, task.counts[i].bytes});
+    }
+  }
 }
 }  // namespace rs

@@ -15,4 +15,7 @@ ProcessReport describe_process(const SubmittedJob& job, ProcessId process);
 void add_counters(TaskId task, const TaskCounters& counters, int64_t now_ns, int64_t wall_ns, ProcessReport* report);
 // The same for a further member of the circuit whose task was added last. That task has counted the commits.
 void add_member_counters(TaskId task, const TaskCounters& counters, int64_t now_ns, ProcessReport* report);
+// Call it after all counters. In a job that isolates failures, one process runs several stages of the plan. This adds
+// the outputs that leave the process from its later tasks.
+void add_later_outputs(const SubmittedJob& job, ProcessReport* report);
 }  // namespace rs

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "embedded/dlq_ledger.h"
+#include "embedded/page_login.h"
 #include "embedded/state.h"
 #include "io/durable_file.h"
 #include "io/lock_file.h"
@@ -29,7 +30,7 @@ bool is_left_over(const std::string& name) {
   const bool unborn = stem.ends_with(".new");
   if (unborn) stem.remove_suffix(4);
   if (stem == kFinished || stem == kOutput || stem == kQuarantine || (unborn && stem == kJob)) return true;
-  if (std::ranges::count(kMarkNames, stem) > 0) return true;
+  if (std::ranges::count(kMarkNames, stem) > 0 || stem == kPageTokenFile || stem == kPagePortFile) return true;
   if (stem == kLateRows || ledger_path(kLateRows) == stem) return true;
   constexpr std::string_view kTable = "/table";  // See pinned_tables.h.
   if (stem.starts_with(kTable) && is_table_pin(stem.substr(kTable.size()))) return true;

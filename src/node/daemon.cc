@@ -22,6 +22,7 @@
 #include "node/full_disk.h"
 #include "node/inspect/inspectors.h"
 #include "node/jobs/job_api.h"
+#include "node/jobs/job_dashboards.h"
 #include "node/log_api.h"
 #include "node/machines/api_server.h"
 #include "node/machines/node_keys.h"
@@ -316,6 +317,7 @@ class Daemon final : public io::Loop, public StatusService {
     member_api_.emplace(core_->members(), book_, *clock_, *seeds_);
     log_api_.emplace(core_->queries(), core_->members(), paths_.log, directory_.get());
     job_api_.emplace(core_->jobs());
+    dashboards_.emplace(core_->jobs());
     RS_ASSIGN_OR_RETURN(program, io::own_program());
     inspectors_.emplace(Inspectors::Options{program, config_.cluster.path, config_.name, config_.cluster.key()},
                         &core_->jobs().jobs(), children_, clock_.get());
@@ -325,7 +327,7 @@ class Daemon final : public io::Loop, public StatusService {
     RS_RETURN_IF_ERROR(views_->listen());
     api_.emplace(server_->http(),
                  NodeService{*member_api_, *member_api_, *log_api_, *this, &*file_api_, &*job_api_, access_.get(),
-                             &core_->storage(), &*stream_api_, &*inspectors_},
+                             &core_->storage(), &*stream_api_, &*inspectors_, &*dashboards_},
                  secrets_.token, *clock_);
     return Ok();
   }
@@ -449,6 +451,7 @@ class Daemon final : public io::Loop, public StatusService {
   std::optional<MemberApi> member_api_;
   std::optional<LogApi> log_api_;
   std::optional<JobApi> job_api_;
+  std::optional<JobDashboards> dashboards_;
   std::optional<Inspectors> inspectors_;
   std::optional<ViewHost> views_;
   std::optional<Api> api_;

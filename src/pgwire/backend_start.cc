@@ -11,7 +11,7 @@ constexpr char kBackendStartFormat = 1;
 
 template <class Fields>
 void fields_of(BackendStart& start, Fields& f) {
-  f(choice(start.kind, BackendStart::Kind::kCancel), start.database, start.job, start.settings, start.cancel_key,
+  f(choice(start.kind, BackendStart::Kind::kGraph), start.database, start.job, start.settings, start.cancel_key,
     start.most_rows, start.may_change, start.directory, start.temp_directory, start.update_command);
 }
 

@@ -14,8 +14,9 @@ constexpr char kBackendVariable[] = "RAINSTORM_BACKEND";  // It holds the encode
 constexpr uint64_t kMaxBackendBytes = uint64_t{512} << 20;
 
 struct BackendStart {
-  // A backend for the API answers one Query message with the output of an Inspection: all rows, or a table of some.
-  enum class Kind : uint8_t { kSession, kAllRows, kTable, kCancel };
+  // A backend for the API answers one Query message with the output of an Inspection: all rows, a table of some,
+  // all rows as CSV, or the graph of the job.
+  enum class Kind : uint8_t { kSession, kAllRows, kTable, kCancel, kCsv, kGraph };
   Kind kind = Kind::kSession;
   std::string database = {};  // As the client has named it.
   std::string job = {};       // On a cluster: the id for that name.

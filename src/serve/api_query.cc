@@ -3,11 +3,15 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "api/inspection_service.h"
 #include "api/json.h"
 #include "api/problem.h"
 #include "base/error.h"
+#include "format/table/marks.h"
 #include "pgwire/replies.h"
+#include "plan/served_script.h"
 #include "rows/expr/caret.h"
+#include "serve/script_graph.h"
 
 namespace rs::serve {
 namespace {
@@ -15,22 +19,26 @@ constexpr size_t kApiSentBytes = 64u << 10;
 
 std::string json_line(const Json& object) { return object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"; }
 
+// The result is null if the value is.
+Json cell_of_table(const DataType& column, const rows::Value& value, ValueWriter* writer) {
+  if (value.is_null()) return {};
+  std::string text;
+  if (!writer->write(wire_type_of(column), value, false, &text)) text = value.text();
+  return text;
+}
+
 Status send_table(const std::vector<DataType>& columns, SpooledRows* rows, uint64_t most_rows, Client* client) {
   const Settings settings(false);
   ValueWriter writer(&settings);
   Json table = {{"format", "columns"}, {"columns", Json::array()}, {"rows", Json::array()}, {"more", false}};
-  for (const DataType& column : columns)
-    table["columns"].push_back({{"name", column.name}, {"type", column.is_number() ? "number" : "text"}});
+  for (const DataType& column : columns) table["columns"].push_back(column_json(column));
   for (std::vector<rows::Value> row; table["more"] == false;) {
     RS_ASSIGN_OR_RETURN(next, rows->next(&row));
     if (next != ResultRows::Next::kRow) break;
     table["more"] = table["rows"].size() == most_rows;
     Json cells = Json::array();
-    for (size_t i = 0; i < row.size() && i < columns.size(); ++i) {
-      std::string text;
-      if (!row[i].is_null() && !writer.write(wire_type_of(columns[i]), row[i], false, &text)) text = row[i].text();
-      cells.push_back(row[i].is_null() ? Json() : Json(text));
-    }
+    for (size_t i = 0; i < row.size() && i < columns.size(); ++i)
+      cells.push_back(cell_of_table(columns[i], row[i], &writer));
     if (table["more"] == false) table["rows"].push_back(std::move(cells));
   }
   return client->send("200\n" + json_line(table));
@@ -49,9 +57,41 @@ Status send_all_rows(const std::vector<DataType>& columns, SpooledRows* rows, Cl
   }
 }
 
+// The cells are those of a table, guarded and quoted as a csv: sink does it. Only an empty text differs from null.
+Status send_csv(const std::vector<DataType>& columns, SpooledRows* rows, Client* client) {
+  const Settings settings(false);
+  ValueWriter writer(&settings);
+  std::vector<std::string> names;
+  names.reserve(columns.size());
+  for (const DataType& column : columns) names.push_back(column.name);
+  std::string out = "200\n" + exact_header(names, ',', true);
+  for (std::vector<rows::Value> row;; out += '\n') {
+    if (out.size() >= kApiSentBytes) RS_RETURN_IF_ERROR(client->send(std::exchange(out, {})));
+    RS_ASSIGN_OR_RETURN(next, rows->next(&row));
+    if (next != ResultRows::Next::kRow) return client->send(out + kEndOfCsv);
+    for (size_t i = 0; i < row.size() && i < columns.size(); ++i) {
+      const Json cell = cell_of_table(columns[i], row[i], &writer);
+      const std::string text = cell.is_null() ? "" : cell.get<std::string>();
+      const CellPlace place = i > 0 ? CellPlace::kLater : columns.size() == 1 ? CellPlace::kOnly : CellPlace::kFirst;
+      if (i > 0) out += ',';
+      put_exact_cell(text, place, ',', true, (text.empty() && !cell.is_null()) || text.contains('\n'), &out);
+    }
+  }
+}
+
+Status send_graph(Database* database, Client* client) {
+  RS_ASSIGN_OR_RETURN(snapshot, database->snapshot());
+  RS_ASSIGN_OR_RETURN(catalog, Catalog::of(database->catalog().database, snapshot.get()));
+  const Json graph = script_graph(read_description(snapshot->description()).script, catalog, snapshot->header(),
+                                  database->read_status());
+  snapshot.reset();  // A slow client must not hold it.
+  return client->send("200\n" + json_line(graph));
+}
+
 Status send_result(const pgwire::BackendStart& start, const std::vector<DataType>& columns, SpooledRows* rows,
                    Client* client) {
   if (start.kind == pgwire::BackendStart::Kind::kTable) return send_table(columns, rows, start.most_rows, client);
+  if (start.kind == pgwire::BackendStart::Kind::kCsv) return send_csv(columns, rows, client);
   return send_all_rows(columns, rows, client);
 }
 
@@ -65,6 +105,7 @@ Status with_column(const Status& error, std::string_view text, size_t begin) {
 }  // namespace
 
 Status answer_api_query(const pgwire::BackendStart& start, std::string_view text, Database* database, Client* client) {
+  if (start.kind == pgwire::BackendStart::Kind::kGraph) return send_graph(database, client);
   size_t end = 0;
   const Command first = next_command(text, &end).value_or(Command());
   if (first.kind == Command::Kind::kChange || first.kind == Command::Kind::kExplainChange) {

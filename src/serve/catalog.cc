@@ -76,20 +76,6 @@ rows::Value lag_of(const PartStatus& part) {
   return part.lag_ms ? rows::Value::of_duration(static_cast<int64_t>(*part.lag_ms) * 1000) : rows::Value();
 }
 
-// The header is that of the statement's epoch, whereas the status may be a few seconds older.
-PartStatus status_of_view(const Relation& view, const views::Header& header, const JobStatus& status) {
-  const PartStatus* const listed = find_view_status(status.parts, view.name);
-  PartStatus part = listed != nullptr ? *listed : status.unlisted_view;
-  part.name = view.name;
-  if (!header.error_of(view.view).empty()) {
-    part.status = PartState::kFailed;
-    part.cause = header.error_of(view.view);
-  } else if (!header.has_filled(view.view)) {
-    part.status = PartState::kFilling;
-  }
-  return part;
-}
-
 void list_views(const CatalogRows& rows) {
   const int64_t micros = rows.header.time_ns / 1000;
   const std::string version = std::to_string(rows.header.catalog);
@@ -449,6 +435,19 @@ sql::StoredTable stored_table_of(const CatalogTable& table) {
   return stored;
 }
 }  // namespace
+
+PartStatus status_of_view(const Relation& view, const views::Header& header, const JobStatus& status) {
+  const PartStatus* const listed = find_view_status(status.parts, view.name);
+  PartStatus part = listed != nullptr ? *listed : status.unlisted_view;
+  part.name = view.name;
+  if (!header.error_of(view.view).empty()) {
+    part.status = PartState::kFailed;
+    part.cause = header.error_of(view.view);
+  } else if (!header.has_filled(view.view)) {
+    part.status = PartState::kFilling;
+  }
+  return part;
+}
 
 uint64_t Catalog::version_of(views::Snapshot* snapshot) {
   return snapshot->header().catalog ^ version_of_description(snapshot->description());

@@ -50,4 +50,7 @@ struct Catalog {
   sql::ScriptParts script = {};
   uint64_t version = 0, version_of_views = 0;  // The second is views::Header::catalog.
 };
+
+// The header is that of the statement's epoch, whereas the status may be a few seconds older.
+PartStatus status_of_view(const Relation& view, const views::Header& header, const JobStatus& status);
 }  // namespace rs::serve

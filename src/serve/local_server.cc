@@ -133,10 +133,7 @@ Status LocalServer::open() {
     return make_error(ErrorId::kNoJob, "there is no database " + database,
                       {{"next", "this job's database is " + database_}});
   };
-  const auto admits = [this](const std::string& password, const std::string&) {
-    if (io::same_secret(password, password_)) return pgwire::Rights::kChange;
-    return io::same_secret(password, read_password_) ? pgwire::Rights::kQuery : pgwire::Rights::kNone;
-  };
+  const auto admits = [this](const std::string& password, const std::string&) { return rights_of(password); };
   gateway_.emplace(pgwire::GatewayOptions{.program = program,
                                           .children = children_.get(),
                                           .temp_directory = temp_directory,
@@ -167,7 +164,15 @@ StatusOr<std::vector<std::string>> LocalServer::start() {
                      "for dashboards, this password can only read: " + read_password_};
 }
 
+pgwire::Rights LocalServer::rights_of(const std::string& password) const {
+  if (password_.empty()) return pgwire::Rights::kNone;
+  if (io::same_secret(password, password_)) return pgwire::Rights::kChange;
+  return io::same_secret(password, read_password_) ? pgwire::Rights::kQuery : pgwire::Rights::kNone;
+}
+
 StatusOr<std::unique_ptr<Inspection>> LocalServer::query(const InspectionOrder& order) {
+  if (password_.empty())
+    return make_error(ErrorId::kViewsAway, "the job is starting", {{"next", "try again in a moment"}});
   RS_ASSIGN_OR_RETURN(ends, io::Socket::pair());
   RS_ASSIGN_OR_RETURN(backend,
                       gateway_->start_backend(start_of_query(order, database_), {run_.view_directory}, ends.second));

@@ -34,7 +34,9 @@ class LocalServer {
   // Accepts clients, once the job has its state. Returns the lines that tell them how to log in, or none if it has done
   // so before.
   StatusOr<std::vector<std::string>> start();
-  StatusOr<std::unique_ptr<Inspection>> query(const InspectionOrder& order);  // REQUIRES: start() has succeeded.
+  StatusOr<std::unique_ptr<Inspection>> query(const InspectionOrder& order);  // Errors: kViewsAway before start().
+  pgwire::Rights rights_of(const std::string& password) const;                // Nobody has any before start().
+  const std::string& directory() const { return directory_; }  // It ends with the state, or else with this process.
 
  private:
   io::Endpoint at_;

@@ -8,7 +8,10 @@
 namespace rs::serve {
 pgwire::BackendStart start_of_query(const InspectionOrder& order, const std::string& database) {
   using Kind = pgwire::BackendStart::Kind;
-  return {.kind = order.rows > 0 ? Kind::kTable : Kind::kAllRows,
+  return {.kind = order.form == InspectionOrder::Form::kGraph ? Kind::kGraph
+                  : order.form == InspectionOrder::Form::kCsv ? Kind::kCsv
+                  : order.rows > 0                            ? Kind::kTable
+                                                              : Kind::kAllRows,
           .database = database,
           .job = database,
           .most_rows = order.rows,

@@ -596,6 +596,7 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
     for (const TaskId other : members_of(job_.graph, id))
       if (other != id) add_member_counters(other, member.task->counters_of(other), now_ns, &report);
   }
+  add_later_outputs(job_, &report);
   if (fill_) {
     report.operation = "fill the states of the update";
     report.tasks.push_back({.tuples_out = fill_->rows_read()});

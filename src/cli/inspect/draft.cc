@@ -10,6 +10,7 @@
 #include "api/secrets.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/pending_name.h"
 #include "cli/client/jobs/job_request.h"
 #include "cli/client/jobs/submit.h"
 #include "cli/client/jobs/submit_table.h"
@@ -34,6 +35,7 @@
 #include "plan/syntax/compiled_stage.h"
 #include "plan/syntax/job_file.h"
 #include "plan/syntax/job_text.h"
+#include "serve/script_objects.h"
 
 namespace rs {
 namespace {
@@ -69,6 +71,16 @@ Status without_place(const Status& error) {
   for (auto& [name, value] : report.details)
     if (name == kPlaceDetail) name = "in";
   return make_error(report.row->id, report.message, report.details);
+}
+
+// A script serves its materialized views unless it ends with a query. This returns the name of the last one.
+std::optional<std::string> last_served_view(const std::string& script) {
+  std::optional<std::string> name;
+  for (const serve::ScriptObject& object : serve::objects_of_script(script)) {
+    if (!object.is_relation() && object.end == "-") return std::nullopt;
+    if (object.kind == serve::ScriptObject::Kind::kMaterializedView) name = object.name;
+  }
+  return name;
 }
 
 struct InspectedInput {
@@ -107,8 +119,9 @@ class Draft {
     if (errors == errors_.size() && !has_local_input(*job_))
       add_unless_forbidden(recognize_tables({}, &*job_, context_), first_name(job_->source));
     const std::optional<JobPlan> planned = plan();
-    if (errors_.empty()) try_samples(typed);
+    if (errors_.empty() && !command_.serve) try_samples(typed);
     Json json = response();
+    if (command_.serve) json["serves_views"] = true;
     if (!planned || !errors_.empty()) return json;
     json.update({{"endless", job_->unbounded()}, {"columns", result_shape(*job_).columns}, {"stages", Json::array()}});
     for (size_t i = 0; i < planned->stages.size(); ++i) {
@@ -250,11 +263,16 @@ class Draft {
     quarantines_ = !command.on_error.empty() && command.on_error != "fail";
   }
 
-  void compile_script(const std::string& script) {
+  void compile_script(std::string script) {
+    const std::optional<std::string> view = last_served_view(script);
+    command_.serve = view && order_.kind != InspectionOrder::Kind::kPreview;
+    if (view && !command_.serve) script += "\n;SELECT * FROM " + quoted_view(*view);
     FiniteScript finite(script);
     is_live_query_ = finite.was_endless();
     if (ends_sources_ && is_live_query_) finite_script_ = std::move(finite);
-    compile({.text = finite_script_ ? finite_script_->text() : script, .path = std::string(kDraftFile)});
+    compile({.text = finite_script_ ? finite_script_->text() : script,
+             .path = std::string(kDraftFile),
+             .serves_views = command_.serve});
   }
 
   void compile(Query query) {

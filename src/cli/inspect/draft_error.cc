@@ -98,11 +98,13 @@ Status with_advice_for_cluster(const Status& error) {
   static const RE2 unknown_table(R"(single quotes: FROM '(\w+)\.csv'$)");
   static const RE2 local_file(R"(((?:FROM|TO|such as) '(?:csv:)?)([\w.-]+\.\w+[' ]))");
   static const RE2 unquoted_file(R"(^write ')");
+  static const RE2 serving_options(R"(; to serve its materialized views, add --listen .*)");
   ErrorReport report = report_of(error);
   bool has_changed = false;
   for (auto& [name, advice] : report.details) {
     if (name != "next") continue;
     has_changed |= RE2::Replace(&advice, standard_output, "TO 'json:stream:NAME ");
+    has_changed |= RE2::Replace(&advice, serving_options, "; or write CREATE MATERIALIZED VIEW to serve a view");
     if (report.message.find("there is no table") != std::string::npos)
       RE2::Replace(&advice, unknown_table, R"(single quotes: FROM 'json:stream:\1' or FROM '\1.csv')");
     has_changed |= RE2::GlobalReplace(&advice, local_file, R"(\1hydfs:\2)") > 0;

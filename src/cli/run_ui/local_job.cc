@@ -9,6 +9,7 @@
 #include "node/jobs/diagnosis.h"
 #include "node/jobs/job_answers.h"
 #include "plan/definition_facts.h"
+#include "plan/query.h"
 #include "worker/task_process.h"
 
 namespace rs {
@@ -51,6 +52,7 @@ void LocalJob::take_plan(const RunView& view) {
   described_.clear();
   for (const RunView::Segment& segment : view.segments) describe(segment, described_.empty());
   record_.text = options_.line.substr(0, kMostRecordText);
+  record_.sql = listed_query(&options_.job).substr(0, kMostRecordText);
   record_.facts = facts_of_definition(options_.job);
   record_.exactly_once = !options_.at_least_once;
   record_.former_processes = record_.minted;
@@ -176,6 +178,7 @@ JobAnswer LocalJob::answer(JobOrder::Kind kind) const {
   JobAnswer answer = jobs_answer(facts, kLocalJobId);
   JobInfo& job = answer.jobs.at(0);
   job.name = options_.name;
+  job.sql = record_.sql;
   if (has_ended(record_.state)) job.why = diagnose({.job = job, .on_cluster = false});
   return answer;
 }

@@ -2,15 +2,21 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "api/api.h"
 #include "base/check.h"
 #include "cli/client/nodes/browser.h"
+#include "cli/run_ui/local_dashboards.h"
 #include "cli/run_ui/local_job.h"
 #include "cli/run_ui/local_results.h"
 #include "cli/run_ui/no_cluster.h"
+#include "embedded/page_login.h"
+#include "io/durable_file.h"
 #include "io/real/http_server.h"  // tidy-allow(halves): it assembles the server of `run --ui`, which is never simulated.
 #include "io/real/real.h"
+#include "io/real/secret_file.h"
 
 namespace rs {
 namespace {
@@ -23,20 +29,48 @@ std::unique_ptr<io::HttpServer> make_page_server() {
   options.wake = [] {};  // The control thread polls.
   return io::real_http_server(std::move(options));
 }
+
+// A state keeps it, so that the link and an open tab outlast the process.
+StatusOr<std::string> token_of_page(const std::optional<std::string>& state) {
+  const std::string fresh = io::new_secret(io::real_random().get());
+  if (!state) return fresh;
+  RS_ASSIGN_OR_RETURN(token, io::read_or_make_secret(*state + kPageTokenFile, fresh + "\n"));
+  absl::StripAsciiWhitespace(&token);
+  if (token.empty()) return absl::InvalidArgumentError(*state + kPageTokenFile + " is empty; remove it");
+  return std::move(token);
+}
+
+std::optional<Caller> caller_with_password(const serve::LocalServer& views, const std::string& password) {
+  const pgwire::Rights rights = views.rights_of(password);
+  if (rights == pgwire::Rights::kNone) return std::nullopt;
+  const bool is_owner = rights == pgwire::Rights::kChange;
+  return Caller{.name = is_owner ? "owner" : "reader", .token = password, .read_only = !is_owner};
+}
+
+LocalResults::QueryViews queries_on(serve::LocalServer* views) {
+  if (views == nullptr) return nullptr;
+  return [views](const InspectionOrder& order) { return views->query(order); };
+}
 }  // namespace
 
 struct RunPage::Server {
-  Server(const RunOptions& options, const RunView& view, const LocalResults::QueryViews& query_views)
+  Server(const RunOptions& options, const RunView& view, std::string token, serve::LocalServer* views,
+         io::Directory* files)
       : job(options, view, clock.get()),
-        results(job, view, query_views),
-        api(*http, services(), io::new_secret(io::real_random().get()), *clock) {
+        results(job, view, queries_on(views)),
+        dashboards(views != nullptr ? std::make_unique<LocalDashboards>(job, views->directory(), files) : nullptr),
+        api(*http, services(), std::move(token), *clock) {
     api.serve_single_job({"/api/v1/jobs", "/api/v1/jobs/{job}", "/api/v1/jobs/{job}/metrics",
-                          "/api/v1/jobs/{job}/results", "/api/v1/jobs/{job}/query", "/api/v1/tasks"});
+                          "/api/v1/jobs/{job}/results", "/api/v1/jobs/{job}/query", "/api/v1/jobs/{job}/graph",
+                          "/api/v1/jobs/{job}/dashboards", "/api/v1/jobs/{job}/dashboards/{name}", "/api/v1/tasks"});
+    if (views != nullptr)
+      api.admit_callers([views](const std::string& password) { return caller_with_password(*views, password); });
   }
   NodeService services() {
     NodeService all = no_cluster.services();
     all.jobs = &job;
     all.inspections = &results;
+    all.dashboards = dashboards.get();
     return all;
   }
   void serve() {
@@ -48,6 +82,7 @@ struct RunPage::Server {
   NoCluster no_cluster;
   LocalJob job;
   LocalResults results;
+  const std::unique_ptr<LocalDashboards> dashboards;
   const std::unique_ptr<io::HttpServer> http = make_page_server();
   Api api;
 };
@@ -62,7 +97,7 @@ void RunPage::attach(RunWatch* watch) {
   RS_CHECK(watch->warn && !watch->inspect, "the watch can warn, and has no other observer");
   watch->inspect = [this, warn = watch->warn](const RunView& view) {
     if (!std::exchange(tried_, true)) {
-      const StatusOr<std::string> link = open(view);
+      const StatusOr<std::string> link = open(view, warn);
       if (!link.ok()) return warn(absl::StrCat("the job runs without its page: ", link.status().message()));
       announce_("watch this job at " + *link);
       if (console_.stderr_is_terminal) open_browser(*link, console_);
@@ -73,9 +108,28 @@ void RunPage::attach(RunWatch* watch) {
   };
 }
 
-StatusOr<std::string> RunPage::open(const RunView& view) {
-  auto server = std::make_unique<Server>(options_, view, query_views_);
-  RS_ASSIGN_OR_RETURN(endpoint, server->http->listen({io::Endpoint::Kind::kIp4, "127.0.0.1", port_}));
+StatusOr<io::Endpoint> RunPage::listen(Server* server, const Warn& warn) const {
+  constexpr size_t kMaxPortFileBytes = 16;
+  const auto at = [server](uint16_t port) {
+    return server->http->listen({io::Endpoint::Kind::kIp4, "127.0.0.1", port});
+  };
+  if (port_ != 0 || !options_.state) return at(port_);
+  const std::string text =
+      io::read_whole(*options_.state + kPagePortFile, kMaxPortFileBytes, backend_.directory).value_or("");
+  if (uint32_t kept = 0; absl::SimpleAtoi(text, &kept) && kept > 0 && kept <= UINT16_MAX) {
+    if (StatusOr<io::Endpoint> again = at(static_cast<uint16_t>(kept)); again.ok()) return again;
+    warn(absl::StrCat("the page has a new address, because its port ", kept, " is taken"));
+  }
+  RS_ASSIGN_OR_RETURN(endpoint, at(0));
+  RS_RETURN_IF_ERROR(
+      replace_durably(*options_.state, kPagePortFile, absl::StrCat(endpoint.port, "\n"), backend_.directory));
+  return endpoint;
+}
+
+StatusOr<std::string> RunPage::open(const RunView& view, const Warn& warn) {
+  RS_ASSIGN_OR_RETURN(token, token_of_page(options_.state));
+  auto server = std::make_unique<Server>(options_, view, std::move(token), views_, backend_.directory);
+  RS_ASSIGN_OR_RETURN(endpoint, listen(server.get(), warn));
   server_ = std::move(server);
   return absl::StrCat("http://", endpoint.text(), "/#login=", server_->api.login_code());
 }

@@ -322,6 +322,7 @@ void SourceTask::count_processed(const Dealt& dealt, uint64_t tuples) {
   draft.done.push_back(split);
   if (health_) {
     draft.input_tuples[time_.input_of(split)] += tuples;
+    counters_.outputs.at(spec().outputs.size() + time_.input_of(split)).tuples.add(tuples);
     health_->note_rows(time_.input_of(split), world_.clock->now_ns());
   }
   if (!pacer_ || epoch != pacer_->open() || !lanes_.pipeline(lanes_.lane_of(split)).carries_partitions()) return;

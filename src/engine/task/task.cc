@@ -79,7 +79,9 @@ Task::Task(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& wor
       woken_(std::move(woken)),
       out_channels_(channels_out(spec())),
       output_of_(outputs_by_channel(spec())) {
-  counters_.outputs = std::vector<OutputCounters>(spec().outputs.size());
+  // After those of its outputs, a source has a counter for the lines that it reads from each input of the job.
+  const size_t inputs = spec().kind == TaskKind::kSource ? graph.inputs() : 0;
+  counters_.outputs = std::vector<OutputCounters>(spec().outputs.size() + inputs);
   RS_CHECK(self.value > 0, "an incarnation was minted (E11)");
 }
 

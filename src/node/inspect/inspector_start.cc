@@ -14,7 +14,7 @@ void fields_of(InspectorStart& start, Fields& f) {
   InspectionOrder& order = start.order;
   f(choice(order.kind, InspectionOrder::Kind::kQuery), order.read_only, order.rows, order.job, order.stage,
     order.wait_ms, order.text, order.sample, order.name, order.quarantine, order.rate, order.submitted_by,
-    order.may_change);
+    order.may_change, choice(order.form, InspectionOrder::Form::kGraph));
   f(start.cluster, start.node, start.key_file, start.spec, start.layout);
 }
 

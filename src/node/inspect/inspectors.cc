@@ -17,10 +17,12 @@ using InspectionKind = InspectionOrder::Kind;
 
 class Inspectors::Process final : public Inspection {
  public:
-  Process(Inspectors* owner, InspectionKind kind, std::unique_ptr<io::Child> child, std::string input)
+  Process(Inspectors* owner, const InspectionOrder& order, std::unique_ptr<io::Child> child, std::string input)
       : owner_(*owner),
-        entry_(owner->running_.insert(kind)),
-        deadline_ns_(kind == InspectionKind::kFollowTap ? kNever : owner->clock_.now_ns() + kMaxSeconds * kSecond),
+        entry_(owner->running_.insert(order.kind)),
+        deadline_ns_(order.kind == InspectionKind::kFollowTap || order.may_change
+                         ? kNever
+                         : owner->clock_.now_ns() + kMaxSeconds * kSecond),
         child_(std::move(child)),
         input_(std::move(input)) {
     RS_CHECK(child_ != nullptr && !input_.empty(), "an inspector has been started, and waits for its order");
@@ -111,7 +113,7 @@ StatusOr<std::unique_ptr<Inspection>> Inspectors::begin(const InspectionOrder& o
                       absl::StrCat("could not start an inspector: ", child.status().message()),
                       {{"next", "check the node's executable and its limits, or ask another node"}});
   return std::unique_ptr<Inspection>(
-      std::make_unique<Process>(this, order.kind, *std::move(child), encode_inspector_start(start)));
+      std::make_unique<Process>(this, order, *std::move(child), encode_inspector_start(start)));
 }
 
 int64_t Inspectors::next_poll_ns() const {

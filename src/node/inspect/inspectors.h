@@ -16,7 +16,7 @@ class Inspectors final : public InspectionService {
  public:
   static constexpr size_t kMaxRunning = 8;  // Of each: followed taps, and all other kinds together.
   static constexpr size_t kMaxPreviews = 2;
-  static constexpr int64_t kMaxSeconds = 60;  // A followed tap has no limit.
+  static constexpr int64_t kMaxSeconds = 60;  // A followed tap has no limit, nor has a change that waits for a fill.
   static constexpr uint64_t kMaxMemoryBytes = uint64_t{512} << 20;
 
   struct Options {

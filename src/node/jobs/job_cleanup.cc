@@ -305,6 +305,7 @@ void JobCleanup::step(const KnownJobs& jobs, const Leader& leader) {
   if (files_.clock.now_ns() < aliases_ns_) return;
   aliases_ns_ = files_.clock.now_ns() + kSecond;
   for (io::MetaTransaction& removal : remove_stale_aliases(jobs)) commit_(std::move(removal));
+  for (io::MetaTransaction& removal : jobs.remove_stale_dashboards()) commit_(std::move(removal));
 }
 
 // First the files go and then the record says so: else nobody would know of what a leader that dies leaves behind.

@@ -29,9 +29,11 @@ class PartJudge {
   std::optional<BacklogSymptoms> backlog_of(const JobParts::Result& sink) const;
   uint32_t busy_percent_of(const JobParts::Result& view) const;
   bool add_sources(const JobParts::Result& result, PartStatus* part) const;
+  std::optional<PartCount> count_of_part(const std::vector<JobParts::Count>& counts, uint64_t inputs) const;
 
   const JobParts& plan_;
   std::map<TaskId, const TaskFacts*> tasks_;  // Those that run.
+  std::map<TaskId, int64_t> counted_ns_;      // For each of those.
   std::map<TaskId, uint32_t> views_after_;    // The number of views that share each task.
   const TaskSymptoms* pacer_ = nullptr;       // Null if its last report may be outdated.
   std::string hold_;                          // Why no result advances. It is empty if they do.
@@ -43,7 +45,10 @@ PartJudge::PartJudge(const JobParts& plan, const std::vector<const ProcessReport
   using enum ProcessReport::State;
   for (const ProcessReport* report : reports)
     if (report != nullptr && (report->state == kRunning || report->state == kFinished))
-      for (const TaskFacts& task : report->tasks) tasks_.emplace(task.task, &task);
+      for (const TaskFacts& task : report->tasks) {
+        tasks_.emplace(task.task, &task);
+        counted_ns_.emplace(task.task, report->metrics ? report->metrics->at_ns : 0);
+      }
   if (tasks_.contains(plan.pacer) && (!stall || stall->cause != JobCause::kMissingNode))
     pacer_ = &tasks_.at(plan.pacer)->symptoms;
   if (stall)
@@ -71,8 +76,26 @@ PartStatus PartJudge::source(const JobParts::Source& source) const {
                           : !input->outage.empty()                                               ? kDown
                           : input->quiet_ms >= kNoticeableMs && input->behind_ms < kNoticeableMs ? kQuiet
                                                                                                  : kReading;
-  return {PartKind::kSource, source.name, state, cause_line(state == kStopped ? input->stop : input->outage),
-          input->behind_ms};
+  return {.kind = PartKind::kSource,
+          .name = source.name,
+          .status = state,
+          .cause = cause_line(state == kStopped ? input->stop : input->outage),
+          .lag_ms = input->behind_ms,
+          .count = count_of_part(source.counts, uint64_t{1} << source.slot)};
+}
+
+std::optional<PartCount> PartJudge::count_of_part(const std::vector<JobParts::Count>& counts, uint64_t inputs) const {
+  PartCount sum;
+  for (const JobParts::Count& count : counts) {
+    const TaskFacts* const task = facts_of_task(count.task);
+    if (task == nullptr || count.place >= task->counts.size()) return std::nullopt;
+    sum.rows += task->counts[count.place].tuples;
+    sum.at_ns = counted_ns_.at(count.task);
+  }
+  for (const JobParts::Source& each : plan_.sources)
+    if (const InputSymptoms* const input = input_at(each.slot); input != nullptr && (inputs >> each.slot & 1) != 0)
+      sum.behind_bytes += input->lag_bytes;
+  return sum;
 }
 
 const ResultSymptoms* PartJudge::symptoms_of(const JobParts::Result& result) const {
@@ -121,6 +144,7 @@ bool PartJudge::add_sources(const JobParts::Result& result, PartStatus* part) co
 PartStatus PartJudge::result(const JobParts::Result& result) const {
   using enum PartState;
   PartStatus part{.kind = result.is_view() ? PartKind::kView : PartKind::kSink, .name = result.name, .cause = hold_};
+  part.count = count_of_part(result.counts, result.inputs);
   const ResultSymptoms* const own = symptoms_of(result);
   bool is_filled = add_sources(result, &part);
   if (result.is_view()) {
