@@ -159,6 +159,58 @@ except KeyboardInterrupt:
         assert python.communicate(timeout=30)[1].splitlines()[-1].startswith("ChildProcessError")
 
 
+def test_a_result_shows_its_first_rows_and_keeps_them() -> None:
+    result = sql("FROM 't.csv'")
+    assert repr(result).splitlines() == ["k             n  day", "VARCHAR  BIGINT  DATE", "-------  ------  ----------",
+                                         "a             1  2026-03-01", "b          NULL  NULL", "(2 rows)"]
+    assert result.fetchall() == result.rows() == [("a", 1, date(2026, 3, 1)), ("b", None, None)]
+    assert repr(sql("FROM range(300000)")).split()[-5:] == ["19", "(300,000", "rows,", "20", "shown)"]
+    assert repr(sql("COPY (SELECT 1) TO 'out.csv'")) == "(0 rows)"
+
+
+def test_shown_text_stays_text() -> None:
+    result = sql("""SELECT ? AS "<i>", 'NULL' AS word""", ["<script>&\x1b[2J\n\u202e"])
+    assert repr(result).splitlines()[3] == r'<script>&\x1b[2J\n\u202e  "NULL"'
+    page = result._repr_html_()
+    assert r"&lt;script&gt;&amp;\x1b[2J" in page and "&lt;i&gt;" in page and "<script>" not in page and "<i>" not in page
+
+
+def test_showing_a_live_result_takes_no_row_away(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("rainstorm._sql.PREVIEW_S", 30)
+    with sql("SELECT k FROM 'tail:log.jsonl'") as result:
+        assert repr(result).splitlines()[3:] == repr(result).splitlines()[3:] == ["a", "(the next rows of a live result)"]
+        rows = iter(result)
+        assert next(rows) == ("a",)
+        append('{"k":"b"}\n')
+        assert ">b</td>" in result._repr_html_()
+        assert next(rows) == ("b",)
+    assert repr(result).endswith("has been ended)")
+    with sql("SELECT k::integer FROM 'tail:log.jsonl'") as result:
+        assert "has failed with RS" in repr(result)
+        with pytest.raises(QueryError):
+            list(result)
+
+
+def test_a_result_is_a_table_of_another_query(monkeypatch: pytest.MonkeyPatch) -> None:
+    Path("tmp/it's a | [dir]*").mkdir()
+    monkeypatch.setattr(tempfile, "tempdir", os.path.abspath("tmp/it's a | [dir]*"))
+    first = sql("FROM 't.csv'")
+    assert sql("SELECT a.k, b.n + 1 FROM a JOIN b USING (k) ORDER BY 1", a=first, b=first).rows() == [("a", 2), ("b", None)]
+    assert len(first.rows()) == 2
+    values = [None, True, -5, 2**70, 0.1, -math.inf, math.nan, Decimal("-1.50"), "", "007", "NA", "a\n\"b", b"\0\xff",
+              date(2026, 3, 1), time(10, 0, 1, 500), datetime(2026, 3, 1, 10, 0, 0, 1), timedelta(days=-1, microseconds=5),
+              datetime(2026, 3, 1, tzinfo=timezone.utc), uuid.UUID(int=7), [1, None], [["a"], []], {"a": [1]}]
+    others = """{'x y': 1.5} AS "a.b", MAP {1: 'a'} AS "it's \"\"m", INTERVAL '1 month 2 days', TIMESTAMP '2026-03-01' - now()"""
+    for condition in ("true", "false"):
+        every = sql(f"SELECT {', '.join('?' * len(values))}, {others} WHERE {condition}", values)
+        again = sql("FROM every", every=every)
+        assert (again.columns, again.types, repr(again.rows())) == (every.columns, every.types, repr(every.rows()))
+    assert sql("SELECT count(*) FROM t", t=sql("FROM 'tail:log.jsonl' LIMIT 1")).rows() == [(1,)]
+    with sql("FROM 'tail:log.jsonl'") as live, pytest.raises(ValueError, match="never ends"):
+        sql("FROM t", t=live)
+    os.rmdir(tempfile.gettempdir())
+
+
 def test_only_tables_need_pandas_and_pyarrow(monkeypatch: pytest.MonkeyPatch) -> None:
     for module in ("pandas", "pyarrow"):
         monkeypatch.setitem(sys.modules, module, None)

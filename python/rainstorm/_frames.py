@@ -32,7 +32,8 @@ def define_table(name: str, frame: Any, path: Path) -> str:
     pandas = sys.modules.get("pandas")
     is_pandas = pandas is not None and isinstance(frame, pandas.DataFrame)
     if not is_pandas and not hasattr(frame, "__arrow_c_stream__") and not hasattr(frame, "to_batches"):
-        raise TypeError(f"{name}= must be a DataFrame or an Arrow table, not {type(frame).__name__}; pass a value with params=")
+        raise TypeError(f"{name}= must be a DataFrame, an Arrow table or a result, not {type(frame).__name__}; "
+                        "pass a value with params=")
     arrow = require("pyarrow")
     if is_pandas:  # An index is data only if it has a name, as after groupby().
         table = arrow.Table.from_pandas(frame, preserve_index=any(level is not None for level in frame.index.names))

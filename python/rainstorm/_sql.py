@@ -1,24 +1,31 @@
 """Runs a query with the installed binary, and reads its result (docs/internals/formats/python.md)."""
 from __future__ import annotations
 
+import itertools
 import json
 import os
+import select
+import shlex
 import shutil
 import signal
 import subprocess
 import sysconfig
 import tempfile
+import time
 import warnings
 import weakref
+from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ._frames import arrow_array, data_frame, define_table, require
+from ._frames import arrow_array, data_frame, define_table, quoted, require
+from ._preview import SHOWN_ROWS, Preview
 from ._values import Column, converter, encode_parameter, record_decoder
 
 QUARANTINED, INTERRUPTED = 10, 128 + signal.SIGINT  # Exit codes.
 GRACE_S = 2  # For a query to stop, before it is killed.
+PREVIEW_S = 1  # For the first rows of a live result, when it is shown.
 OMISSIONS = {"quarantined": "were quarantined", "late_rows": "came late, and were dropped",
              "missing_numbers": "had no number, and were left out of an aggregate"}
 
@@ -90,6 +97,12 @@ class Run:
             ending = f"was stopped by signal {abs(code) % 128}" if code < 0 or code > 128 else f"has exited with code {code}"
             raise self._error or QueryError(f"rainstorm {ending}\n{self._other_output}".strip())
 
+    def has_output(self, timeout_s: float) -> bool:
+        assert self.process is not None and self.process.stdout is not None
+        poll = select.poll()
+        poll.register(self.process.stdout, select.POLLIN)
+        return bool(poll.poll(max(timeout_s, 0) * 1000))
+
     def close(self) -> None:
         if self.is_closed or os.getpid() != self._owner:  # A forked copy of this process must leave the query alone.
             return
@@ -130,6 +143,7 @@ class Result:
     """The rows of a query. A finite result is complete, and waits in a temporary file. A live one is read as it comes.
 
     Iterating yields tuples. Leaving the loop over a live result ends its query, as `close()` and the end of `with` do.
+    Printing a result, or showing it in a notebook, takes none of its rows away.
     If `changes` is true, the last column is `weight`: a positive one inserts the row, and a negative one takes it back.
     """
     __module__ = "rainstorm"
@@ -140,7 +154,9 @@ class Result:
         weakref.finalize(self, run.close)
         weakref.finalize(self, self._spool.close)
         self._blocks = run.blocks()
-        line, _, self._first_block = next(self._blocks, b"{}\n").partition(b"\n")  # A script of COPY prints nothing.
+        line, _, first_block = next(self._blocks, b"{}\n").partition(b"\n")  # A script of COPY prints nothing.
+        self._unread = deque([first_block])  # The blocks that have left the process, and that no loop has seen.
+        self._failure: QueryError | None = None  # It follows those blocks.
         header = json.loads(line)
         self.is_live: bool = header.get("live", False)
         self.changes: bool = header.get("changes", False)
@@ -162,10 +178,8 @@ class Result:
 
     def __iter__(self) -> Iterator[tuple[Any, ...]]:
         try:
-            for records in self._records():
-                conversions = [(column.name, converter(column)) for column in self._columns]
-                for record in records:
-                    yield tuple([convert(record.get(name)) for name, convert in conversions])
+            for records in self._records(self._all_blocks()):
+                yield from self._tuples(records)
         finally:
             self.close()
 
@@ -176,13 +190,17 @@ class Result:
         width = len(self._columns)
         return rows if not rows or len(rows[0]) == width else [row + (None,) * (width - len(row)) for row in rows]
 
+    def fetchall(self) -> list[tuple[Any, ...]]:
+        """The same as `rows()`."""
+        return self.rows()
+
     def arrow(self) -> Any:
         """Returns a `pyarrow.Table`."""
         arrow = require("pyarrow")
         self._read_to_end()
         values: dict[str, list[Any]] = {name: [] for name in self.columns}
         count = 0
-        for records in self._records():
+        for records in self._records(self._all_blocks()):
             for name in self.columns:
                 if name not in values:
                     values[name] = [None] * count
@@ -207,15 +225,58 @@ class Result:
         self.close()
 
     def __repr__(self) -> str:
-        columns = ", ".join(f"{column.name} {column.sql}" for column in self._columns)
-        return f"<rainstorm.Result{' (live)' * self.is_live}: {columns}>"
+        return self._preview().text()
+
+    def _repr_html_(self) -> str:
+        return self._preview().html()
+
+    def _preview(self) -> Preview:
+        if self._is_spooled:
+            blocks: Iterable[bytes] = self._spooled_blocks()
+            count = sum(block.count(b"\n") for block in self._spooled_blocks())
+            summary = f"{count:,} row{'s' * (count != 1)}" + f", {SHOWN_ROWS} shown" * (count > SHOWN_ROWS)
+        elif self._run.is_closed:
+            blocks, summary = [], "a live result whose query has been ended"
+        else:
+            self._read_ahead()
+            blocks = self._unread
+            summary = f"the query has failed with {self._failure.code}" if self._failure else "the next rows of a live result"
+        lines = itertools.islice((line for block in blocks for line in block.splitlines(keepends=True)), SHOWN_ROWS)
+        rows = list(self._tuples(next(self._records([b"".join(lines)]))))
+        return Preview(self.columns, self.types, rows, summary)
+
+    def _read_ahead(self) -> None:
+        """Takes the rows that are ready, and waits a moment if there are none."""
+        end = time.monotonic() + PREVIEW_S
+        while (count := sum(block.count(b"\n") for block in self._unread)) < SHOWN_ROWS:
+            try:
+                if not self._run.has_output(0 if count else end - time.monotonic()):
+                    return
+                self._unread.append(next(self._blocks))
+            except StopIteration:
+                return
+            except QueryError as error:
+                self._failure = error
+
+    def _define_table(self, name: str, path: Path) -> str:
+        """Copies the rows to a file, and returns the statement that gives it its name."""
+        self._read_to_end()
+        deque(self._records(self._spooled_blocks()), maxlen=0)  # This finds the columns that only later records have.
+        if not self._columns:
+            raise ValueError(f"the table {name} has no columns")
+        with open(path, "wb") as file:
+            file.writelines(self._spooled_blocks())
+        columns = ", ".join(quoted(column.name, '"') + f" {column.sql}" * (column.kind != "any") for column in self._columns)
+        table, source = quoted(name, '"'), quoted("json:" + shlex.quote(str(path)), "'")
+        return f"CREATE TABLE {table} ({columns}) FROM {source};\n"
 
     def _take_blocks(self) -> Iterator[bytes]:
         if self._run.is_closed:
             raise ValueError("this live query has been ended, and its rows were not kept; run it again")
-        first, self._first_block = self._first_block, b""
-        yield first
-        yield from self._blocks
+        while (block := self._unread.popleft() if self._unread else next(self._blocks, None)) is not None:
+            yield block
+        if self._failure is not None:
+            raise self._failure
 
     def _read_to_end(self) -> None:
         if self._is_spooled:
@@ -241,9 +302,16 @@ class Result:
             offset += len(block)
             yield block
 
-    def _records(self) -> Iterator[list[dict[str, Any]]]:
+    def _all_blocks(self) -> Iterator[bytes]:
+        return self._spooled_blocks() if self._is_spooled else self._take_blocks()
+
+    def _tuples(self, records: list[dict[str, Any]]) -> Iterator[tuple[Any, ...]]:
+        conversions = [(column.name, converter(column)) for column in self._columns]
+        return (tuple([convert(record.get(name)) for name, convert in conversions]) for record in records)
+
+    def _records(self, blocks: Iterable[bytes]) -> Iterator[list[dict[str, Any]]]:
         decode = record_decoder(self._columns)
-        for block in self._spooled_blocks() if self._is_spooled else self._take_blocks():
+        for block in blocks:
             records = decode("[" + block[:-1].decode(errors="replace").replace("\n", ",") + "]")
             known = set(self.columns)
             if not known.issuperset(set().union(*records)):
@@ -257,7 +325,7 @@ def sql(query: str, /, params: Sequence[Any] | Mapping[str, Any] | None = None, 
     """Runs a script of SQL, and returns when it has finished or, if its result is live, when it has started.
 
     `params` has the values of `?` and `$1` as a list, or those of `$name` as a dict. They are never read as SQL.
-    Each further keyword is a table of that name: a DataFrame of pandas, or a table of Arrow.
+    Each further keyword is a table of that name: a DataFrame of pandas, a table of Arrow, or an earlier result.
     `options` are those of `rainstorm sql`, such as ["--memory", "1GiB"]. Ctrl-C ends the query.
     """
     if isinstance(params, (str, bytes)) or isinstance(options, str):
@@ -266,7 +334,8 @@ def sql(query: str, /, params: Sequence[Any] | Mapping[str, Any] | None = None, 
     parameters = {str(name): encode_parameter(value) for name, value in named}
     run = Run()
     try:
-        definitions = [define_table(name, frame, run.directory / f"table{place}.parquet")
+        definitions = [frame._define_table(name, run.directory / f"table{place}.jsonl") if isinstance(frame, Result)
+                       else define_table(name, frame, run.directory / f"table{place}.parquet")
                        for place, (name, frame) in enumerate(frames.items())]
         run.start(query, {"parameters": parameters, "definitions": "".join(definitions)}, options)
         return Result(run)

@@ -51,10 +51,11 @@ counter that a node raises to refute a suspicion that it has failed.
 inline constexpr HelpPage kStatusPage = {"status", "show the health of a node and its cluster",
                                          R"(rainstorm status [--node NODE] [--cluster DIR] [--json]
 
-Shows the node, the members of its cluster, the meta store and any warnings. The
-section on files is collected from all nodes. It lists placement groups with too
-few replicas and what they are waiting for, the data left to copy, and each
-disk's free space, scrubbing progress and damaged records.
+Names the nodes that are down, and then shows the node, the members of its
+cluster, the meta store and any warnings. The section on files is collected from
+all nodes. It lists placement groups with too few replicas and what they are
+waiting for, the data left to copy, and each disk's free space, scrubbing
+progress and damaged records.
 
 A placement group is a set of files whose replicas are on the same nodes.
 Scrubbing reads the stored data in the background to detect damage. `protocol`

@@ -47,6 +47,8 @@ leaves. The history is kept beside the states, in rainstorm-sql-history.
 Of a long result, the first and last 20 rows are shown; --format shows all.
 
   \d [NAME]           SHOW TABLES, or DESCRIBE NAME
+  \i FILE             run the statements of FILE
+  .mode FORMAT        print rows as table, line, csv, tsv, json or markdown
   \timing [on|off]    print the time of each statement
   \x [on|off]         print each value on a line of its own
 

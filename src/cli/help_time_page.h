@@ -6,6 +6,7 @@ namespace rs {
 inline constexpr HelpPage kTimePage = {"time", "windows, joins, event time and late rows",
                                        R"page(  window SIZE [every|cumulate STEP] [on TIME] [delay=5s] [idle=1m|off]
          [zone=UTC] [offset=5h] [fill=zero|null|previous [for=1h]]
+         [emit=changes]
   window session GAP [on TIME] [delay=5s] [idle=1m|off]
   window N rows [on TIME] [delay=5s] [idle=1m|off]
 
@@ -27,7 +28,8 @@ then of the input. Its window_start and window_end count the key's rows from 0.
 With fill=, an aggregate also has a row for each window in which a key is
 silent: for 1000 windows after its last row, or for as long as for= says.
 With --emit changes, an aggregate also writes the results of open tumbling and
-hopping windows as they change, unless a later stage keeps state.
+hopping windows as they change, unless a later stage keeps state. With
+emit=changes, later stages and views see them too, as rows that change.
 
   join [left|semi|anti] SOURCE [as NAME] on A[=B] [where (EXPR)]
        [within D of TIME[=TIME]]

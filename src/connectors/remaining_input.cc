@@ -125,7 +125,7 @@ bool has_retention(const SourceAddress& source) { return source.scheme == "kafka
 
 bool has_history(const SourceBinding& source) {
   if (!source.endless || source.keeps_appends_whole) return false;
-  if (source.connector == "tail") return source.config.empty();
+  if (source.connector == "tail") return source.config.empty() || source.config == "latest";
   if (source.connector != "kafka") return source.connector == "stream";
   const StatusOr<ExternalEnd> end = decode_end(source.config);
   return end.ok() && !KafkaSelection(end->url.path).is_several();

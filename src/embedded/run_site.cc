@@ -118,6 +118,8 @@ Status RunSite::look_at_input(size_t number, Listed* found) {
   for (const InputPath& input : found->paths) {
     found->files.push_back({absolute(input.path), input.stat});
     if (source.unbounded()) RS_RETURN_IF_ERROR(note_head(&found->files.back(), &directory_));
+    if (source.unbounded() && source.settings.contains("from") && source.settings.at("from") == kFromLatest)
+      RS_RETURN_IF_ERROR(note_end(&found->files.back(), &directory_));
     found->packed |= input.packed;
   }
   return source.is_stdin() && stdin_path_ ? look_at_stdin(found) : Ok();

@@ -14,6 +14,7 @@
 #include "operators/weighted/specs.h"
 #include "plan/bind/changes.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/bind/markdown_table.h"
 #include "plan/bind/output_names.h"
 #include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
@@ -47,6 +48,8 @@ class ProgramWriter {
     if (std::ranges::any_of(job_.stages, is_temporal_filter))
       return make_error(ErrorId::kNotInSpark, "Spark cannot run a filter with now()",
                         {{"next", "write the time into the job, or run it without Spark"}});
+    if (job_.any_sink([](const SinkSpec& sink) { return sink.options.contains(kMarkdownOption); }))
+      return not_in_spark("FORMAT markdown", "it has no translation", "write FORMAT csv, or use the embedded engine");
     RS_RETURN_IF_ERROR(read_lookup_tables(&context_.files, &job_, {read_database_rows}));
     recognize_operators(&job_, &context_.files);
     RS_ASSIGN_OR_RETURN(frames, look_at_sources());

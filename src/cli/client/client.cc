@@ -133,7 +133,7 @@ class Client {
         return show_list(command_.all ? "/api/v1/suspects?all" : "/api/v1/suspects", "suspects",
                          [this](std::string_view json) { return suspects_text(json, command_.all); });
       case Kind::kStatus:
-        return show("/api/v1/status", status_text);
+        return status();
       case Kind::kConfig:
         return show_list("/api/v1/config", "values",
                          [this](std::string_view json) { return config_text(json, command_.origin); });
@@ -183,6 +183,13 @@ class Client {
     RS_ASSIGN_OR_RETURN(shown, command_.json ? lines_of(json, name) : text(json));
     console_.out(shown);
     return Ok();
+  }
+
+  Status status() {
+    return show("/api/v1/status", [this](std::string_view json) -> StatusOr<std::string> {
+      RS_ASSIGN_OR_RETURN(rest, status_text(json));
+      return absent_node_warnings(api_.ask("GET", "/api/v1/nodes").value_or("")) + rest;
+    });
   }
 
   Status protocol() {

@@ -101,6 +101,7 @@ TEST_F(ClientTest, StatusConfigurationAndLogs) {
         "warning: placement group 7 has 2 of 3 replicas, the replica on n2 is in doubt: it is copied to n3\n",
         "warning: n3 has not reported the state of its files\n"})
     EXPECT_NE(out.find(line), std::string::npos) << line << out;
+  EXPECT_TRUE(out.starts_with("warning: node n3 is down\nwarning: node n2 does not respond\nnode ")) << out;
   EXPECT_TRUE(out.ends_with("warning: the disk is slow\n"));
   EXPECT_EQ((*this)({"config", "show", "--origin"}), 0);
   EXPECT_EQ(out, "NAME    VALUE           ORIGIN\nlisten  127.0.0.1:7001  flag\nname    n1              default\n");

@@ -82,8 +82,12 @@ StatusOr<ResultStyle> style_of_command(const Query& query, const CommandOptions&
   style.is_implied = query.is_at_prompt && options.format.empty() && console.stdout_is_terminal && !options.json &&
                      !options.plan && !options.engine.starts_with("spark");
   style.format = style.is_implied ? ResultFormat::kTable : format;
+  if (query.style.has_format()) {  // The prompt's .mode has chosen it.
+    style.format = query.style.format;
+    style.is_implied = true;
+  }
   style.has_summary = query.is_at_prompt && style.format == ResultFormat::kTable;
-  style.elides &= style.is_implied;
+  style.elides &= style.is_implied && style.format == ResultFormat::kTable;
   style.warns_in_json = options.json;
   if (style.has_format() && !options.save.empty())
     return format_clash("--save", "write COPY (...) TO 'csv:-' or 'json:-', which a job file can hold");

@@ -24,8 +24,10 @@ namespace rs {
 namespace {
 constexpr std::string_view kFirstPrompt = "sql> ", kNextPrompt = "...> ";
 
-// An unfinished block comment is not blank, so that it continues on the next line.
-bool has_only_comments(std::string_view text) {
+constexpr int kMostNestedScripts = 16;
+
+// An unfinished block comment stays, so that it continues on the next line.
+std::string_view without_leading_comments(std::string_view text) {
   for (;;) {
     text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
     const size_t end = text.starts_with("/*") ? text.find("*/", 2) : text.npos;
@@ -34,18 +36,43 @@ bool has_only_comments(std::string_view text) {
     else if (end != text.npos)
       text.remove_prefix(end + 2);
     else
-      return text.empty();
+      return text;
   }
 }
 
-enum class PromptWord { kNone, kExit, kHelp, kCommand };  // A command is any other word after a backslash.
+bool has_only_comments(std::string_view text) { return without_leading_comments(text).empty(); }
+
+// A command begins with a backslash as in psql, or with a dot as in DuckDB.
+bool is_prompt_command(std::string_view text) { return text.starts_with('\\') || text.starts_with('.'); }
+
+enum class PromptWord { kNone, kExit, kHelp, kCommand };
 
 PromptWord prompt_word(std::string_view text) {
   if (text.ends_with(';')) text.remove_suffix(1);
-  const std::string word = absl::AsciiStrToLower(absl::StripAsciiWhitespace(std::string(text)));
-  if (word == "exit" || word == "quit" || word == "\\q") return PromptWord::kExit;
-  if (word == "help" || word == "\\?") return PromptWord::kHelp;
-  return word.starts_with('\\') ? PromptWord::kCommand : PromptWord::kNone;
+  const std::string word =
+      absl::AsciiStrToLower(absl::StripAsciiWhitespace(std::string(without_leading_comments(text))));
+  if (word == "exit" || word == "quit" || word == "\\q" || word == ".exit" || word == ".quit") return PromptWord::kExit;
+  if (word == "help" || word == "\\?" || word == "\\h" || word == ".help") return PromptWord::kHelp;
+  return is_prompt_command(word) ? PromptWord::kCommand : PromptWord::kNone;
+}
+
+// Like sql::split_statements(), but a command also ends with its line.
+std::vector<std::string_view> split_entry(std::string_view text) {
+  std::vector<std::string_view> parts;
+  for (;;) {
+    const std::string_view start = without_leading_comments(text);
+    const bool is_command = is_prompt_command(start);
+    const size_t begin = text.size() - start.size(), line_end = is_command ? text.find('\n', begin) : text.npos;
+    const std::string_view part = sql::split_statements(text.substr(0, line_end)).front();
+    parts.push_back(is_command ? part.substr(begin) : part);
+    if (part.size() == text.size() && (is_command || sql::split_statements(text).size() == 1)) return parts;
+    text.remove_prefix(part.size());
+  }
+}
+
+std::string without_quotes(const std::string& word) {
+  const bool is_quoted = word.size() >= 2 && (word[0] == '\'' || word[0] == '"') && word.back() == word[0];
+  return is_quoted ? word.substr(1, word.size() - 2) : word;
 }
 
 // Such a result describes tables or columns, so none of its rows is left out.
@@ -111,18 +138,19 @@ class SqlPrompt {
   // Returns false after `exit`. Ctrl-C also cancels the remaining statements of the entry.
   bool execute_all(const std::string& entry) {
     const int interrupts = backend_.interrupts();
-    for (std::string_view statement : sql::split_statements(entry)) {
+    for (std::string_view statement : split_entry(entry)) {
       const PromptWord word = prompt_word(statement);
       if (word == PromptWord::kExit) return false;
       if (backend_.interrupts() != interrupts) break;
-      if (statement.ends_with(';')) statement.remove_suffix(1);
+      const bool is_ended = statement.ends_with(';');  // The last one of a script may end with a comment instead.
+      if (is_ended) statement.remove_suffix(1);
       statement.remove_prefix(std::min(statement.find_first_not_of(" \t\r\n"), statement.size()));
       if (word == PromptWord::kHelp)
         console_.out(help_page("sql").value_or(""));
       else if (word == PromptWord::kCommand)
-        execute_command(std::string(statement));
+        execute_command(std::string(absl::StripAsciiWhitespace(std::string(statement))));
       else if (!has_only_comments(statement))
-        execute(std::string(statement) + ";");
+        execute(std::string(statement) + (is_ended ? ";" : "\n;"));
     }
     return true;
   }
@@ -131,24 +159,56 @@ class SqlPrompt {
     const std::string name = text.substr(0, text.find_first_of(" \t\r\n"));
     const std::string argument(absl::StripAsciiWhitespace(text.substr(name.size())));
     const bool is_switch = argument.empty() || argument == "on" || argument == "off";
-    if (name == "\\d" || name == "\\dt") {
+    if (name == "\\d" || name == "\\dt" || (name == ".tables" && argument.empty())) {
       execute(argument.empty() ? "SHOW TABLES;" : "DESCRIBE " + argument + "\n;");
     } else if ((name == "\\timing" || name == "\\x") && is_switch) {
       bool& setting = name == "\\x" ? is_expanded_ : shows_time_;
       setting = argument.empty() ? !setting : argument == "on";
       console_.err(absl::StrCat(name == "\\x" ? "Expanded display" : "Timing", setting ? " is on.\n" : " is off.\n"));
+    } else if ((name == "\\i" || name == ".read") && !argument.empty()) {
+      execute_script(without_quotes(argument));
+    } else if (name == ".mode") {
+      set_mode(argument);
     } else {
-      console_.err(absl::StrCat("unknown command ", printable(text),
-                                "; there are \\d [NAME], \\timing [on|off], \\x [on|off], \\? and \\q\n"));
+      console_.err(absl::StrCat(
+          "unknown command ", printable(text),
+          "; there are \\d [NAME], \\i FILE, .mode FORMAT, \\timing [on|off], \\x [on|off], \\? and \\q\n"));
     }
+  }
+
+  // As in psql, an error does not end the script, and `exit` ends only the script.
+  void execute_script(const std::string& path) {
+    const auto refuse = [&](const std::string& why) {
+      console_.err(absl::StrCat("could not run ", printable(path), ": ", printable(why), "\n"));
+    };
+    if (open_scripts_ == kMostNestedScripts) return refuse("the scripts are nested too deeply");
+    const StatusOr<Query> script = read_script(path == "-" ? "./-" : path, console_, backend_);
+    if (!script.ok()) return refuse(std::string(script.status().message()));
+    if (script->text.size() > sql::kMaxScriptBytes)
+      return refuse("it has more than " + bytes_text(static_cast<double>(sql::kMaxScriptBytes)));
+    ++open_scripts_;
+    execute_all(script->text);
+    --open_scripts_;
+  }
+
+  void set_mode(const std::string& name) {
+    using enum ResultFormat;
+    constexpr std::pair<std::string_view, ResultFormat> kModes[] = {
+        {"table", kTable}, {"box", kTable}, {"duckbox", kTable}, {"line", kTable},     {"csv", kCsv},
+        {"tsv", kTsv},     {"tabs", kTsv},  {"json", kJson},     {"jsonlines", kJson}, {"markdown", kMarkdown}};
+    const auto* const mode = std::ranges::find(kModes, name, [](const auto& each) { return each.first; });
+    if (mode == std::end(kModes)) return console_.err("write .mode table, line, csv, tsv, json or markdown\n");
+    format_ = mode->second;
+    is_expanded_ = name == "line";
   }
 
   void execute(const std::string& statement) {
     RS_CHECK(statement.ends_with(';'), "a definition is followed by further statements");
-    const Query query{.text = statement,
-                      .is_at_prompt = true,
-                      .definitions = definitions_,
-                      .style = {.elides = !lists_definitions(statement), .is_expanded = is_expanded_}};
+    const Query query{
+        .text = statement,
+        .is_at_prompt = true,
+        .definitions = definitions_,
+        .style = {.format = format_, .elides = !lists_definitions(statement), .is_expanded = is_expanded_}};
     const int64_t begin_ms = backend_.now_ms();
     const StatusOr<io::ForkedResult> result = io::call_forked([&] { return encode_outcome(run_(query)); });
     if (!result.ok())
@@ -184,6 +244,8 @@ class SqlPrompt {
   const Console& console_;
   const ClientBackend& backend_;
   std::string definitions_;
+  ResultFormat format_ = ResultFormat::kDefault;  // That of .mode.
+  int open_scripts_ = 0;
   bool is_expanded_ = false, shows_time_ = false;
   std::set<std::string> names_;           // Of tables, views and columns.
   std::set<std::string> unseen_sources_;  // Their columns are added to names_ at the next Tab.
@@ -191,9 +253,8 @@ class SqlPrompt {
 }  // namespace
 
 bool is_complete_entry(const std::string& text) {
-  const std::vector<std::string_view> statements = sql::split_statements(text);
-  return statements.empty() || has_only_comments(statements.back()) ||
-         prompt_word(statements.back()) != PromptWord::kNone;
+  const std::vector<std::string_view> statements = split_entry(text);
+  return has_only_comments(statements.back()) || prompt_word(statements.back()) != PromptWord::kNone;
 }
 
 void run_sql_prompt(const RunStatement& run, const Console& console, const ClientBackend& backend) {

@@ -19,6 +19,7 @@ using RunStatement = std::function<StatementOutcome(const Query& statement)>;
 // Returns at the end of the input, or after `exit`. Neither an error nor Ctrl-C ends it.
 void run_sql_prompt(const RunStatement& run, const Console& console, const ClientBackend& backend);
 
-// True if the text needs no further line: it ends with a semicolon, is blank, or is a word such as `exit` or `\d`.
+// True if the text needs no further line: it ends with a semicolon, is blank, or is a word such as `exit`, `\d` or
+// `.mode`.
 bool is_complete_entry(const std::string& text);
 }  // namespace rs

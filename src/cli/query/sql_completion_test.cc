@@ -46,10 +46,11 @@ TEST(SqlCompletion, SourcesAreTheStringsAfterFromAndJoin) {
 }
 
 TEST(SqlPrompt, AnEntryEndsWithASemicolonOutsideQuotesAndComments) {
-  for (const char* text :
-       {"", "SELECT 1;", "SELECT 1; -- done", "-- a note", "/* a */", "exit", "SELECT 1; \\q", "HELP"})
+  for (const char* text : {"", "SELECT 1;", "SELECT 1; -- done", "-- a note", "/* a */", "exit", "SELECT 1; \\q",
+                           "HELP", "\\?", "\\i it's.sql", ".mode csv", "/* a */ .tables", "\\x\nSELECT 1;"})
     EXPECT_TRUE(is_complete_entry(text)) << text;
-  for (const char* text : {"SELECT 1", "SELECT ';", "SELECT 1 -- ;", "SELECT 1; SELECT", "/* a;", "SELECT\nexit"})
+  for (const char* text : {"SELECT 1", "SELECT ';", "SELECT 1 -- ;", "SELECT 1; SELECT", "/* a;", "SELECT\nexit",
+                           ".mode csv\nSELECT 1", "SELECT\n.5"})
     EXPECT_FALSE(is_complete_entry(text)) << text;
 }
 }  // namespace

@@ -13,7 +13,8 @@ ReferenceGroup script_statements() {
               {"COPY (query) TO 'SINK' [(FORMAT csv, DELIMITER ';')]\n"
                "COPY name TO 'SINK'",
                "Writes rows to any sink. Each COPY is one sink of the job. The format follows from the extension "
-               "unless FORMAT overrides it. Further options are HEADER, NULL, DATEFORMAT, TIMESTAMPFORMAT, "
+               "unless FORMAT says csv, json, parquet, avro or markdown. Further options are HEADER, NULL, DATEFORMAT, "
+               "TIMESTAMPFORMAT, "
                "COMPRESSION, PARTITION_BY (column, ...), WRITE_PARTITION_COLUMNS and OVERWRITE.",
                "COPY (FROM 'teams.csv') TO 'json:-'"},
               {"CREATE TABLE name [(column [type], ...)] FROM 'SOURCE'",

@@ -82,7 +82,7 @@ std::string styled_header(const TableLayout& layout, const Console& console) {
 }
 
 // Measures the first rows, and prints later ones as they come. Those can only widen the columns. The results of live
-// windows are all printed at once, and get a new header when a column has grown.
+// windows are all printed at once. Only a new column brings a new header.
 class GrowingDisplay : public ResultDisplay {
  public:
   GrowingDisplay(const Console& console, bool is_live, bool is_script)
@@ -119,7 +119,7 @@ class GrowingDisplay : public ResultDisplay {
 
   Status finish(bool complete) override {
     if (!layout_) return Ok();
-    if (header_.empty() && keys_ > 0) sort_by_key();
+    if (!has_header_ && keys_ > 0) sort_by_key();
     if (complete || !held_.empty()) print();
     return Ok();
   }
@@ -135,15 +135,13 @@ class GrowingDisplay : public ResultDisplay {
   void print() {
     RS_CHECK(layout_.has_value(), "the display is open");
     if (rows_.columns().empty()) return;  // There was no record.
-    if (rows_.has_records() && (header_.empty() || layout_->size() < rows_.columns().size())) {
+    if (rows_.has_records() && (!has_header_ || layout_->size() < rows_.columns().size())) {
       layout_.emplace(rows_.columns());
-      header_.clear();
+      has_header_ = false;
     }
     std::vector<Cells> rows;
     for (const std::string& line : held_) layout_->measure(rows.emplace_back(printable_cells(line, layout_->size())));
-    const std::string header = styled_header(*layout_, console_) + "\n";
-    std::string text = header_.empty() || (is_live_ && header != header_) ? header : "";
-    header_ = header;
+    std::string text = std::exchange(has_header_, true) ? "" : styled_header(*layout_, console_) + "\n";
     for (const Cells& row : rows) absl::StrAppend(&text, layout_->line(row), "\n");
     console_.out(text);
     held_.clear();
@@ -158,7 +156,7 @@ class GrowingDisplay : public ResultDisplay {
   std::string partial_;
   std::vector<std::string> held_;
   size_t held_bytes_ = 0;
-  std::string header_;  // Empty until it has been printed.
+  bool has_header_ = false;  // It has been printed.
 };
 
 // Keeps the latest row of each key, or the sum of changes with weights. Between two frames the cursor rests at the top

@@ -106,7 +106,7 @@ TEST_F(ResultDisplayTest, ClosedWindowsAreAppendedAtOnce) {
   EXPECT_EQ(job_.stages.size(), 4u);
   ASSERT_TRUE(display->open({{"key", "n"}, 0}).ok());
   for (const char* bytes : {"a\t1\n", "", "a\t2\nlong", "er\t3\n"}) EXPECT_TRUE(display->take(bytes).ok());
-  EXPECT_EQ(out_, "key  n\na    1\na    2\nkey     n\nlonger  3\n");
+  EXPECT_EQ(out_, "key  n\na    1\na    2\nlonger  3\n");
   EXPECT_FALSE(display_of("tail:a | window 1m | by 1 | count | sum count"));
 }
 

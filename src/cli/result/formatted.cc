@@ -23,6 +23,7 @@
 #include "format/json/text.h"
 #include "format/table/cells.h"
 #include "operators/verb.h"
+#include "plan/bind/markdown_table.h"
 #include "plan/bind/stage_output.h"
 #include "plan/plan.h"
 #include "plan/syntax/compiled_stage.h"
@@ -75,7 +76,8 @@ class RecordDisplay : public ResultDisplay {
       for (const std::string& name : names) facts_.columns.push_back({.name = name});
     if (facts_.has_weights && !facts_.columns.empty()) facts_.columns.push_back({DataType::Kind::kInt64, "weight"});
     for (const DataType& column : facts_.columns) reader_.column_named(column.name);
-    if (facts_.is_live) print();
+    // On a terminal, the first rows decide the widths of a table's header.
+    if (facts_.is_live && !(style_.format == ResultFormat::kTable && console_.stdout_is_terminal)) print();
   }
 
   Status take(std::string_view bytes) final {
@@ -170,7 +172,7 @@ class TableOfRecords final : public RecordDisplay {
     return names;
   }
 
-  // A new column brings a new header. On a terminal, so does a live column that has grown.
+  // Only a new column brings a new header.
   std::string aligned_text(const std::vector<Cells>& rows) {
     const bool has_new_columns = !layout_ || layout_->size() < reader_.columns().size();
     if (has_new_columns) layout_.emplace(reader_.columns());
@@ -179,9 +181,7 @@ class TableOfRecords final : public RecordDisplay {
     const bool is_bold = console_.stdout_is_terminal && console_.may_colour();
     std::string header = absl::StrCat(is_bold ? "\x1b[1m" : "", layout_->header(), is_bold ? "\x1b[0m\n" : "\n");
     if (style_.has_summary) absl::StrAppend(&header, layout_->line(type_names()), "\n", layout_->rule(), "\n");
-    const bool has_moved = facts_.is_live && console_.stdout_is_terminal && header != header_;
-    std::string text = has_new_columns || has_moved ? header : "";
-    header_ = std::move(header);
+    std::string text = has_new_columns ? header : "";
     for (size_t i = 0; i < rows.size(); ++i) {
       if (follows_gap(i)) absl::StrAppend(&text, layout_->line(Cells(layout_->size(), "…")), "\n");
       absl::StrAppend(&text, layout_->line(rows[i]), "\n");
@@ -205,20 +205,7 @@ class TableOfRecords final : public RecordDisplay {
   }
 
   std::optional<TableLayout> layout_;
-  std::string header_;
 };
-
-// The text stays text: nothing in it ends the cell, or becomes emphasis, a link or HTML.
-std::string markdown_cell(std::string_view text) {
-  std::string cell;
-  for (size_t at = 0; at < text.size(); ++at) {
-    const bool is_within_word = text[at] == '_' && at > 0 && at + 1 < text.size() &&
-                                absl::ascii_isalnum(text[at - 1]) && absl::ascii_isalnum(text[at + 1]);
-    if (std::string_view("\\|`*_~[]<>&$").find(text[at]) != text.npos && !is_within_word) cell += '\\';
-    cell += text[at] == '\n' ? "<br>" : text.substr(at, 1);
-  }
-  return printable(cell);
-}
 
 // CSV, TSV and Markdown, which have one header.
 class LinesOfRecords final : public RecordDisplay {
@@ -258,7 +245,7 @@ class LinesOfRecords final : public RecordDisplay {
     for (size_t i = 0; i < width_; ++i) {
       const std::string_view value = i < values.size() ? values[i] : "null";
       if (style_.format == ResultFormat::kMarkdown) {
-        absl::StrAppend(text, "| ", markdown_cell(marked_value(value)), i + 1 < width_ ? " " : " |");
+        absl::StrAppend(text, "| ", printable(markdown_cell(marked_value(value))), i + 1 < width_ ? " " : " |");
         continue;
       }
       if (i > 0) *text += separator;

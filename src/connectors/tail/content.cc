@@ -20,7 +20,27 @@ StatusOr<std::optional<uint64_t>> scan_nuls(io::File& file, uint64_t offset) {
     offset += bytes.size();
   }
 }
+
+// Returns the offset after the last byte between `floor` and `end` that `find_last` finds in a block, or else `floor`.
+template <class Find>
+StatusOr<uint64_t> scan_backwards(io::File& file, uint64_t floor, uint64_t end, Find find_last) {
+  while (end > floor) {
+    const uint64_t begin = end - std::min<uint64_t>(end - floor, kScanBytes);
+    RS_ASSIGN_OR_RETURN(bytes, read_range(file, begin, end - begin));
+    if (const size_t found = find_last(bytes); found != std::string::npos) return begin + found + 1;
+    end = begin;
+  }
+  return floor;
+}
 }  // namespace
+
+StatusOr<uint64_t> start_of_line(io::File& file, uint64_t floor, uint64_t offset) {
+  return scan_backwards(file, floor, offset, [](const std::string& bytes) { return bytes.rfind('\n'); });
+}
+
+StatusOr<uint64_t> size_of_text(io::File& file, uint64_t size) {
+  return scan_backwards(file, 0, size, [](const std::string& bytes) { return bytes.find_last_not_of('\0'); });
+}
 
 // A writer that fills the NULs can overtake the scan, which then finds the middle of its text. A second scan finds the
 // beginning.

@@ -12,6 +12,11 @@ namespace rs {
 // The first byte from `offset` on that is not NUL, if there is one.
 StatusOr<std::optional<uint64_t>> skip_nuls(io::File& file, uint64_t offset);
 
+// The start of the line that has this offset, but at least `floor`.
+StatusOr<uint64_t> start_of_line(io::File& file, uint64_t floor, uint64_t offset);
+// The size of the first `size` bytes without the NULs at their end.
+StatusOr<uint64_t> size_of_text(io::File& file, uint64_t size);
+
 // Extends the mark's head to `bytes`, read at its start. NULs end a head, because they may be overwritten later.
 void extend_head(std::string_view bytes, TailMark* mark);
 // Moves the mark's position behind `lines`, which stand at that position.

@@ -84,6 +84,16 @@ Status resample(io::File& file, TailMark* mark) {
   });
 }
 
+Status sample_unread_lines(io::File& file, TailMark* mark) {
+  mark->last_lines.assign(kSamples, 0);
+  for (const uint64_t at : sample_offsets(0, mark->read - mark->start)) {
+    RS_ASSIGN_OR_RETURN(begin, start_of_line(file, mark->start, mark->start + at));
+    RS_ASSIGN_OR_RETURN(bytes, read_range(file, begin, kHashBytes));
+    add_sample(crc32c(std::string_view(bytes).substr(0, bytes.find('\n') + 1)), &mark->last_lines);
+  }
+  return Ok();
+}
+
 // A line that occurs several times proves nothing, and counts for neither side.
 StatusOr<bool> has_samples(io::File& file, uint64_t start, uint64_t position, const TailMark& mark) {
   RS_CHECK(mark.last_lines.size() >= kSamples, "the mark's last lines were found");

@@ -12,6 +12,8 @@ namespace rs {
 void remember_lines(std::string_view lines, uint64_t offset, std::vector<uint32_t>* crcs);
 // Takes the CRCs anew from `file`, up to the mark's position.
 Status resample(io::File& file, TailMark* mark);
+// Takes only the samples, for a position that was reached without reading the lines before it.
+Status sample_unread_lines(io::File& file, TailMark* mark);
 // Whether most samples occur between `start` and `position`. Lines may have been deleted from the front.
 StatusOr<bool> has_samples(io::File& file, uint64_t start, uint64_t position, const TailMark& mark);
 }  // namespace rs

@@ -6,6 +6,7 @@
 #include "base/variants.h"
 #include "connectors/file/split_reader.h"
 #include "connectors/tail/content.h"
+#include "connectors/tail/edits.h"
 #include "format/text/scan.h"
 
 namespace rs {
@@ -161,6 +162,30 @@ StatusOr<std::string_view> FollowedFile::peek(Wanted how, std::string* buffer) {
     mark.read = *next;
     mark.anchor_bytes = 0;
   }
+}
+
+// Only the last lines are read, except in a table: there the text before a line decides whether it begins a record.
+Status FollowedFile::skip_old_lines(const Wanted& how, bool is_table) {
+  RS_CHECK(text_ != nullptr && mark.read < mark.skipped, "the file has old lines");
+  constexpr uint64_t kLastBytes = 64 << 10, kStepBytes = 8 << 20;
+  TailMark next = mark;
+  if (!is_table && next.read == next.start && next.skipped - next.read > kLastBytes) {
+    RS_ASSIGN_OR_RETURN(unfinished, start_of_line(*text_, next.start, next.skipped));
+    RS_ASSIGN_OR_RETURN(near, start_of_line(*text_, next.start, unfinished - std::min(unfinished, kLastBytes)));
+    next.read = near;
+    RS_RETURN_IF_ERROR(sample_unread_lines(*text_, &next));
+  }
+  const uint64_t most = std::min(next.skipped - next.read, how.max_line_bytes + kStepBytes);
+  RS_ASSIGN_OR_RETURN(text, read_range(*text_, next.read, most));
+  const bool is_last = text.size() < most || next.read + most == next.skipped;
+  const size_t whole = how.records ? how.records->complete_bytes(text, is_last && !is_table) : text.rfind('\n') + 1;
+  if (whole > 0) advance(std::string_view(text).substr(0, whole), &next);
+  if (is_last || whole == 0) next.skipped = next.read;
+  next.size = std::max(next.size, next.read);
+  RS_ASSIGN_OR_RETURN(likeness, compare_with_mark(*text_, next));
+  suspect_ = likeness != Likeness::kSame;
+  if (!suspect_) mark = std::move(next);
+  return Ok();
 }
 
 void FollowedFile::consume(std::string_view lines, int64_t now_ns) {

@@ -32,6 +32,8 @@ class FollowedFile {
     bool quiet = false;
   };
   StatusOr<std::string_view> peek(Wanted how, std::string* buffer);
+  // Moves the position some way towards mark.skipped, over whole lines or records. REQUIRES: the file is open.
+  Status skip_old_lines(const Wanted& how, bool is_table);
   void consume(std::string_view lines, int64_t now_ns);  // The first lines of the last peek.
   // The lines that were consumed between these offsets, as far as it still has them.
   StatusOr<std::string> read_again(uint64_t begin, uint64_t end);

@@ -345,6 +345,9 @@ Status FollowedLog::queue_files() {
     file.queued = changed = true;
     file.queued_ns = context_.now_ns;
     file.mark.number = context_.next_number++;
+    // If it has been truncated since then, its text begins at that size or later, or else at 0.
+    const auto sparse = context_.sizes_of_sparse_files.find(file.mark.inode);
+    if (sparse != context_.sizes_of_sparse_files.end() && file.mark.start > 0) file.mark.skipped = sparse->second;
   }
   if (!next_target_.empty()) log_.target = next_target_;
   queue_due_ = false;

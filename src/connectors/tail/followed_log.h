@@ -4,6 +4,7 @@
 #pragma once
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -19,6 +20,9 @@ struct TailContext {
   std::function<void(const std::string&)> note;  // Tells the user.
   LogSearch::IsOpen is_open;                     // Whether any log has this file open.
   std::unique_ptr<const Multiline> multiline = nullptr;
+  bool has_table_records = false;  // `multiline` finds the records of a table, and is not a rule of the user.
+  // With from=latest, the first sizes of the files that had no head because they began with NULs, by inode.
+  std::map<uint64_t, uint64_t> sizes_of_sparse_files = {};
   bool ends_when_idle = false;  // The source has until=idle.
   int64_t now_ns = 0;
   uint32_t next_number = 0;          // For the next new file.

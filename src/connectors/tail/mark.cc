@@ -6,9 +6,12 @@
 
 namespace rs {
 namespace {
+constexpr uint64_t kHasSkipped = 4;  // Added to the stage if TailMark::skipped follows it.
+
 void encode_mark(const TailMark& mark, std::string* out) {
   put_varint(out, mark.number);
-  put_varint(out, static_cast<uint64_t>(mark.stage));
+  put_varint(out, static_cast<uint64_t>(mark.stage) | (mark.skipped > 0 ? kHasSkipped : 0));
+  if (mark.skipped > 0) put_varint(out, mark.skipped);
   put_string(out, mark.path);
   put_fixed<int64_t>(out, mark.mtime_ns);
   for (const uint64_t number : {mark.inode, mark.start, mark.read, mark.size}) put_varint(out, number);
@@ -21,7 +24,9 @@ void encode_mark(const TailMark& mark, std::string* out) {
 TailMark decode_mark(ByteReader* in) {
   TailMark mark;
   mark.number = static_cast<uint32_t>(in->varint());
-  mark.stage = std::min(static_cast<TailMark::Stage>(in->varint()), TailMark::Stage::kContinued);
+  const uint64_t stage = in->varint();
+  mark.stage = std::min(static_cast<TailMark::Stage>(stage & ~kHasSkipped), TailMark::Stage::kContinued);
+  if ((stage & kHasSkipped) != 0) mark.skipped = in->varint();
   mark.path = in->string();
   mark.mtime_ns = in->fixed<int64_t>();
   for (uint64_t* number : {&mark.inode, &mark.start, &mark.read, &mark.size}) *number = in->varint();

@@ -1,5 +1,6 @@
 // What a state knows of the logs that a job follows, and its encoding (docs/internals/formats/task-log.md).
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -29,7 +30,12 @@ struct TailMark {
   uint64_t size = 0;                          // Its text was seen to reach this far.
   uint32_t anchor_bytes = 0, anchor_crc = 0;  // Of the bytes just before `read`.
   std::vector<uint32_t> last_lines;           // The CRCs of sample lines and of the last lines (edits.h).
+  // With from=latest, the lines that end at or before this offset are older than the job, and in no split. Once `read`
+  // has reached it, it is the start of a line.
+  uint64_t skipped = 0;
   bool operator==(const TailMark&) const = default;
+
+  uint64_t first_line() const { return std::max(start, skipped); }  // Where the job's input begins.
 };
 
 struct LogMark {

@@ -26,12 +26,12 @@ uint64_t missing_bytes(std::vector<TailMark> marks, std::vector<io::File*> files
   std::ranges::sort(marks, std::greater(), &TailMark::read);
   uint64_t bytes = 0;
   for (const TailMark& mark : marks) {
-    if (!was_followed(mark) || mark.read <= mark.start) continue;
+    if (!was_followed(mark) || mark.read <= mark.first_line()) continue;
     const auto found = std::ranges::find_if(files, [&mark](io::File* file) {
       return compare_with_mark(*file, mark).value_or(Likeness::kOther) == Likeness::kSame;
     });
     if (found == files.end())
-      bytes += mark.read - mark.start;
+      bytes += mark.read - mark.first_line();
     else if (mark.stage != TailMark::Stage::kContinued)
       files.erase(found);
   }

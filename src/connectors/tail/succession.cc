@@ -44,8 +44,17 @@ StatusOr<std::string_view> FollowedLog::read(FollowedFile& file) {
   const bool finish = (file.finishing || over || is_last_chance) && file.mark.stage != FileStage::kContinued;
   // The file that continues this one has its last record too.
   const bool quiet = is_quiet(file, Multiline::kQuietNs) && file.mark.stage != FileStage::kContinued;
-  const StatusOr<std::string_view> lines =
-      file.peek({finish, context_.max_line_bytes, context_.multiline.get(), quiet}, &context_.buffer);
+  const FollowedFile::Wanted how{finish, context_.max_line_bytes, context_.multiline.get(), quiet};
+  if (file.mark.read < file.mark.skipped) {
+    if (!file.text()) {
+      file.mark.size = file.mark.read;  // The job has seen no line that it should have read.
+      return "";
+    }
+    RS_RETURN_IF_ERROR(file.skip_old_lines(how, context_.has_table_records));
+    changed = true;
+    if (file.mark.read < file.mark.skipped) return "";
+  }
+  const StatusOr<std::string_view> lines = file.peek(how, &context_.buffer);
   if (absl::IsOutOfRange(lines.status()))
     return (context_.multiline ? record_too_long : line_too_long)(place(file, file.mark.read), context_.max_line_bytes);
   if (!lines.ok() || !lines->empty() || !file.at_end() || !finish) return lines;
@@ -147,7 +156,11 @@ StatusOr<FileStage> FollowedLog::compare_with_next(FollowedFile& file, FollowedF
     next.mark.read = std::max(*position, next.mark.start);
     next.mark.size = std::max(next.mark.size, next.mark.read);
     next.mark.last_lines = file.mark.last_lines;
-    if (likeness != Likeness::kSame) RS_RETURN_IF_ERROR(resample(*next.text(), &next.mark));
+    next.mark.skipped = file.mark.skipped;
+    if (likeness == Likeness::kSame) return FileStage::kContinued;
+    RS_RETURN_IF_ERROR(resample(*next.text(), &next.mark));
+    RS_ASSIGN_OR_RETURN(skipped, start_of_line(*next.text(), 0, std::min(next.mark.skipped, next.mark.read)));
+    next.mark.skipped = skipped;
     return FileStage::kContinued;
   }
   if (ends_alike) {

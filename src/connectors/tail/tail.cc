@@ -30,7 +30,7 @@ auto find_origin(Map& logs, const std::string& path) {
 }
 
 // The logs at the job's first start. Rotated files that a pattern matches are read before their log.
-LogMarks first_marks(std::vector<InputFile> files) {
+LogMarks first_marks(std::vector<InputFile> files, bool skips_old_lines) {
   std::ranges::stable_sort(files, {}, [](const InputFile& file) { return file.path.size(); });
   LogMarks logs;
   std::set<std::tuple<uint64_t, uint32_t>> seen;
@@ -43,7 +43,8 @@ LogMarks first_marks(std::vector<InputFile> files) {
                         .mtime_ns = stat.mtime_ns,
                         .head_bytes = file.head_bytes,
                         .head_crc = file.head_crc,
-                        .size = file.head_bytes};
+                        .size = file.head_bytes,
+                        .skipped = skips_old_lines ? stat.size : 0};
     const auto origin = find_origin(logs, file.path);
     if (origin == logs.end()) {
       // A file that begins with NULs has no head. If it is rotated at once, its time has to count as new.
@@ -112,17 +113,42 @@ Status note_head(InputFile* file, io::Directory* directory) {
   return Ok();
 }
 
+Status note_end(InputFile* file, io::Directory* directory) {
+  const StatusOr<std::unique_ptr<io::File>> opened = directory->open(file->path, io::OpenMode::kRead);
+  if (absl::IsNotFound(opened.status())) return Ok();
+  RS_RETURN_IF_ERROR(opened.status());
+  RS_ASSIGN_OR_RETURN(stat, (*opened)->stat());
+  if (!is_same_inode(stat, file->at_start)) return Ok();  // It was rotated just now.
+  RS_ASSIGN_OR_RETURN(size, size_of_text(**opened, file->at_start.size));
+  file->at_start.size = size;
+  return Ok();
+}
+
+std::string tail_config(const Settings& settings) {
+  const auto until = settings.find("until"), from = settings.find("from");
+  const std::string end = until != settings.end() ? until->second : "";
+  if (from == settings.end() || from->second != kFromLatest) return end;
+  return absl::StrCat(end, end.empty() ? "" : " ", from->second);
+}
+
+bool ends_when_idle(const Graph& graph) { return graph.source.config.starts_with(kUntilIdle); }
+
 Tail::Tail(const Graph& graph, const std::vector<TailEpoch>& epochs, io::Directory* directory,
            std::function<void(const std::string&)> note)
     : graph_(graph), context_{directory, graph.read_line_bytes, std::move(note)} {
   context_.multiline = Multiline::of(graph.source.multiline);
-  context_.ends_when_idle = graph.source.config == kUntilIdle;
+  context_.has_table_records = context_.multiline && !check_multiline(graph.source.multiline).ok();
+  context_.ends_when_idle = ends_when_idle(graph);
+  const bool skips_old_lines = graph.source.config.ends_with(kFromLatest);
+  for (const InputFile& file : graph.files)
+    if (skips_old_lines && file.head_bytes == 0)
+      context_.sizes_of_sparse_files[file.at_start.inode] = file.at_start.size;
   context_.is_open = [this](const io::FileStat& stat) {
     return std::ranges::any_of(logs_, [&](auto& log) {
       return std::ranges::any_of(log.second.files(), [&](const FollowedFile& file) { return file.is(stat); });
     });
   };
-  LogMarks marks = first_marks(graph.files);
+  LogMarks marks = first_marks(graph.files, skips_old_lines);
   for (const InputFile& file : graph.files) searched_ns_ = std::max(searched_ns_, file.at_start.mtime_ns);
   std::map<uint32_t, uint64_t> last_splits;
   for (const TailEpoch& epoch : epochs) {

@@ -12,10 +12,15 @@
 #include "engine/graph.h"
 
 namespace rs {
-constexpr std::string_view kUntilIdle = "idle";  // The value of until=, which is also the `config` of the source.
+constexpr std::string_view kUntilIdle = "idle", kFromLatest = "latest";  // The values of until= and from=.
+// The `config` of the source: those of these two values that it has, in this order, with a space between them.
+std::string tail_config(const Settings& settings);
+bool ends_when_idle(const Graph& graph);
 
 // Fills in the head of a file that a job is to follow, so that it is recognized before any epoch is recorded.
 Status note_head(InputFile* file, io::Directory* directory);
+// After note_head(), for from=latest: sets the size of the file to the end of its text, where the job is to begin.
+Status note_end(InputFile* file, io::Directory* directory);
 
 struct TailEpoch {  // What the log of the source holds of an epoch.
   std::vector<Split> splits;

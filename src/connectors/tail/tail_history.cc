@@ -22,7 +22,7 @@ class TailHistory final : public Source {
   TailHistory(const SourceContext& context, std::vector<LogMark> logs)
       : context_(context), multiline_(Multiline::of(context.graph.source.multiline)), logs_(std::move(logs)) {
     for (const LogMark& log : logs_)
-      for (const TailMark& mark : log.files) files_.push_back({log, mark, mark.start});
+      for (const TailMark& mark : log.files) files_.push_back({log, mark, mark.first_line()});
   }
 
   SourceTraits traits() const override { return {.sequential = true}; }
@@ -177,7 +177,7 @@ class TailHistory final : public Source {
 std::string tail_history_config(std::vector<LogMark> logs) {
   for (LogMark& log : logs)
     std::erase_if(log.files, [](const TailMark& mark) {
-      return !was_followed(mark) || mark.read <= mark.start || mark.stage == TailMark::Stage::kContinued;
+      return !was_followed(mark) || mark.read <= mark.first_line() || mark.stage == TailMark::Stage::kContinued;
     });
   return std::string(kHistoryConfigMark) + encode_tail_position({.whole = true, .logs = std::move(logs)});
 }

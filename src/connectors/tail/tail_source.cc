@@ -21,7 +21,7 @@ class TailSource final : public Source {
  public:
   explicit TailSource(const SourceContext& context)
       : context_(context), multiline_(Multiline::of(context.graph.source.multiline)) {
-    if (context.graph.source.config != kUntilIdle) return;
+    if (!ends_when_idle(context.graph)) return;
     std::shared_ptr<void> own;
     std::shared_ptr<void>& place = context.shared != nullptr ? (*context.shared)["tail until=idle"] : own;
     if (place == nullptr) place = std::make_shared<Ending>();
@@ -152,8 +152,17 @@ Status check_until(std::string_view value) {
                     {{"next", "use until=idle, or omit it for a job that never ends"}});
 }
 
-constexpr Setting kTailSettings[] = {kMultilineSettings[0],
-                                     {"until", "idle", "run as a live job, but end when all is read", check_until}};
+Status check_first_line(std::string_view value) {
+  if (value == "oldest" || value == kFromLatest) return Ok();
+  return make_error(ErrorId::kBadSource,
+                    "from=" + std::string(value) + ": a log begins at its first line or at its end",
+                    {{"next", "use from=oldest or from=latest; to begin at a time, filter the rows"}});
+}
+
+constexpr Setting kTailSettings[] = {
+    kMultilineSettings[0],
+    {"from", "oldest|latest", "where to start (default: the oldest line)", check_first_line},
+    {"until", "idle", "run as a live job, but end when all is read", check_until}};
 }  // namespace
 
 const SourceConnector kTailSource = {

@@ -12,6 +12,7 @@
 #include "lifecycle/kept_measures.h"
 #include "operators/ends/gate/gate.h"
 #include "operators/weighted/specs.h"
+#include "operators/weighted/temporal_filter.h"
 #include "operators/window/timed_spec.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/sample/ends.h"
@@ -66,6 +67,14 @@ bool needs_temporal_level(const TaskSpec& task) {
   return converter != nullptr && converter->emits_history;
 }
 
+// A job of an earlier revision can get such a verb by an update.
+bool has_verb_of_060(const TaskSpec& task) {
+  if (!task.fold) return false;
+  if (const auto* filter = options_of<weighted::TemporalFilter>(*task.fold)) return !filter->turns.empty();
+  const auto* converter = options_of<weighted::UpsertsToWeights>(*task.fold);
+  return converter != nullptr && converter->update_micros == weighted::UpsertsToWeights::kWholeWindow;
+}
+
 uint32_t revision_number(const JobSpec& job, uint32_t level) {
   if (level >= kLevel060) return kCurrentRevision;
   if (level >= kTemporalLevel) return kRevision050;
@@ -78,7 +87,8 @@ uint32_t revision_number(const JobSpec& job, uint32_t level) {
 uint32_t required_level(const SubmittedJob& job) {
   if (job.graph.revision > kRevision050 || has_circuit(job.graph) || !job.former_circuits.empty() ||
       job.graph.isolates_failures || job.graph.backlog_bytes > 0 ||
-      std::ranges::any_of(job.graph.tasks, keeps_backlog) || !job.graph.slot_uses.empty())
+      std::ranges::any_of(job.graph.tasks, keeps_backlog) || !job.graph.slot_uses.empty() ||
+      std::ranges::any_of(job.graph.tasks, has_verb_of_060))
     return kLevel060;
   for (const std::vector<TaskId> starts = group_starts(job.graph); const uint32_t group : job.filled)
     if (fill_replaces_state(job.graph.tasks[starts.at(group).value])) return kLevel060;

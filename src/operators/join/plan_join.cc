@@ -215,6 +215,8 @@ class JoinPlanner {
       return rows::expression_error(0, "a join cannot follow cumulative windows", "aggregate them before the join");
     if (window_ && window_->update_micros > 0)
       return rows::expression_error(0, "a join cannot follow a window with late=update", "raise delay= instead");
+    if (window_ && window_->shows_open)
+      return rows::expression_error(0, "a join cannot follow a window with emit=changes", "remove emit=");
     if (window_ && window_->fill.is_on())
       return rows::expression_error(
           0, "a join cannot follow a window with fill=", "remove fill=, or move it to the window of a later aggregate");

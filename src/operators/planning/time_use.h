@@ -34,7 +34,8 @@ struct PendingWindow {
   std::string time_text = {};
   TimeOptions options = {};
   WindowFill fill = {};
-  int64_t row_count = 0;      // If it is positive, each window has so many rows, and `fixed` has no meaning.
+  uint32_t row_count = 0;     // If it is positive, each window has so many rows, and `fixed` has no meaning.
+  bool shows_open = false;    // From emit=changes: the result includes the windows that are still open.
   int64_t update_micros = 0;  // From late=update: for so long after its end, a window still takes rows.
 
   bool is_session() const { return gap_micros > 0; }

@@ -4,11 +4,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/rules.h"
 #include "operators/weighted/plan.h"
 #include "operators/weighted/temporal_filter.h"
 #include "rows/expr/caret.h"
+#include "rows/expr/printer.h"
 #include "rows/functions/settings.h"
 
 namespace rs::weighted {
@@ -135,27 +137,204 @@ std::vector<Syntax> without_rounding(const Syntax& condition) {
   return limits;
 }
 
+// A TimeLimit whose value is not yet compiled.
+struct WrittenLimit {
+  Syntax value;
+  bool is_end = false, is_after = false;
+};
+
+Status misplaced_now(const Syntax& place) {
+  return rows::expression_error(
+      place.at, "on live input, now() can only be a lower or an upper limit of a time, plus or minus a fixed duration",
+      "write TIME > now() - interval 30 days, since months differ in length, or TIME >= date_trunc('day', now())");
+}
+
 // The limit is the time at which both sides are equal. That is their difference when now() is the Unix epoch.
-StatusOr<TimeLimit> plan_limit(const Syntax& comparison, std::string_view text, RowBuilder* rows) {
+StatusOr<WrittenLimit> limit_in(const Syntax& comparison, const Rules& rules) {
   const std::string& sign = comparison.text;
   const bool orders =
       comparison.kind == Syntax::Kind::kCall && (sign == "<" || sign == "<=" || sign == ">" || sign == ">=");
   Syntax difference = comparison;
   difference.text = "-";
   const int slope = orders ? slope_of(difference) : 0;
-  if (slope == 0)
-    return rows::expression_error(
-        comparison.at,
-        "on live input, now() can only be a lower or an upper limit of a time, plus or minus a fixed duration",
-        "write TIME > now() - interval 30 days, since months differ in length, or TIME >= date_trunc('day', now()); "
-        "join other conditions with `and`");
+  if (slope == 0) return misplaced_now(comparison);
   for (Syntax& side : difference.arguments)
-    if (rows->rules->has_infinite_times && !has_now(side)) side = call_like(side, "finite_time", {side});
+    if (rules.has_infinite_times && !has_now(side)) side = call_like(side, "finite_time", {side});
   if (slope > 0) std::swap(difference.arguments[0], difference.arguments[1]);
-  RS_ASSIGN_OR_RETURN(limit, rows->compile(with_now_at(0, std::move(difference)), text));
   const bool is_end = (sign[0] == '>') == (slope < 0);
-  return TimeLimit{limit.slot, is_end, is_end == sign.ends_with('=')};
+  return WrittenLimit{with_now_at(0, std::move(difference)), is_end, is_end == sign.ends_with('=')};
 }
+
+bool is_comparison(const Syntax& tree) {
+  constexpr std::string_view kSigns[] = {"<", "<=", "=", ">=", ">"};
+  return tree.kind == Syntax::Kind::kCall && std::ranges::count(kSigns, std::string_view(tree.text)) > 0;
+}
+
+bool is_case_condition(const Syntax& tree, size_t argument) {
+  return tree.kind == Syntax::Kind::kCase && argument % 2 == 0 && argument + 1 < tree.arguments.size();
+}
+
+// True if now() reaches the value of an argument other than through a condition.
+bool has_clock_argument(const Syntax& tree) {
+  for (size_t i = 0; i < tree.arguments.size(); ++i) {
+    const Syntax& argument = tree.arguments[i];
+    if (is_case_condition(tree, i) || is_comparison(argument)) continue;
+    if (is_now(argument) || has_clock_argument(argument)) return true;
+  }
+  return false;
+}
+
+// Returns the first CASE or coalesce() in the tree that has now(), or null.
+template <class Tree>
+Tree* choice_in(Tree* tree) {
+  if (!has_now(*tree)) return nullptr;
+  if (tree->kind == Syntax::Kind::kCase || tree->kind == Syntax::Kind::kCoalesce) return tree;
+  for (Tree& argument : tree->arguments)
+    if (Tree* const found = choice_in(&argument)) return found;
+  return nullptr;
+}
+
+Syntax node_like(const Syntax& place, Syntax::Kind kind, std::vector<Syntax> arguments) {
+  Syntax node = call_like(place, "", std::move(arguments));
+  node.kind = kind;
+  return node;
+}
+
+Syntax null_like(const Syntax& place) { return literal_like(place, rows::Type::kNull, "null"); }
+Syntax truth_like(const Syntax& place, bool truth) {
+  return literal_like(place, rows::Type::kBoolean, truth ? "true" : "false");
+}
+
+// Returns the arguments of a CASE that has a default, and the value of this CASE or coalesce().
+std::vector<Syntax> branches_of(const Syntax& choice) {
+  std::vector<Syntax> branches;
+  for (const Syntax& argument : choice.arguments) {
+    if (choice.kind == Syntax::Kind::kCoalesce && &argument != &choice.arguments.back()) {
+      const Syntax tested = slope_of(argument) != 0 ? with_now_at(0, argument) : argument;
+      branches.push_back(call_like(choice, "not", {call_like(choice, "is_null", {tested})}));
+    }
+    branches.push_back(argument);
+  }
+  if (branches.size() % 2 == 0) branches.push_back(null_like(choice));
+  return branches;
+}
+
+// Rewrites `x < CASE WHEN c THEN a ELSE b END` as `CASE WHEN c THEN x < a ELSE x < b END`.
+Syntax with_choice_outside(Syntax comparison) {
+  Syntax* const choice = choice_in(&comparison);
+  Syntax outer = node_like(*choice, Syntax::Kind::kCase, branches_of(*choice));
+  for (size_t i = 0; i < outer.arguments.size(); ++i) {
+    if (is_case_condition(outer, i)) continue;
+    Syntax& result = outer.arguments[i];
+    // A comparison refuses a null that is written out.
+    const bool is_null = result.kind == Syntax::Kind::kLiteral && result.type == rows::Type::kNull;
+    *choice = is_null ? node_like(result, Syntax::Kind::kCoalesce, {result, result}) : result;
+    result = comparison;
+  }
+  return outer;
+}
+
+// Returns a condition under which the node does not evaluate the arguments after this one, if that is known.
+std::optional<Syntax> condition_that_decides(const Syntax& tree, size_t argument) {
+  const Syntax& value = tree.arguments[argument];
+  if (has_now(value)) return std::nullopt;
+  if (tree.kind == Syntax::Kind::kOr || is_case_condition(tree, argument)) return value;
+  return tree.kind == Syntax::Kind::kAnd ? std::optional(call_like(value, "not", {value})) : std::nullopt;
+}
+
+// Plans a condition that has comparisons with now() anywhere in it. Each of those turns once, so the program evaluates
+// the condition for the time before all turns, and for the time of each.
+class TurnPlanner {
+ public:
+  TurnPlanner(std::string_view text, RowBuilder* rows) : text_(text), rows_(*rows) {}
+
+  Status plan(const Syntax& condition, TemporalFilter* spec) {
+    RS_ASSIGN_OR_RETURN(form, with_placeholders(condition, {}));
+    RS_CHECK(!turns_.empty(), "the condition calls now()");
+    RS_RETURN_IF_ERROR(add_truth(form, nullptr, spec));
+    for (const Turn& turn : turns_) {
+      spec->turns.push_back(turn.slot);
+      RS_RETURN_IF_ERROR(add_truth(form, &turn, spec));
+    }
+    return Ok();
+  }
+
+ private:
+  static constexpr size_t kMostComparisons = 32;  // The program grows with the square of their number.
+  struct Turn {
+    std::string name;  // Of the column that stands for the comparison. No column of the rows has such a name.
+    rows::Slot slot = 0;
+    bool is_end = false;
+    rows::Expression time() const { return rows::column_expression(slot, "now()"); }
+  };
+
+  // A row that meets one of `skips` never reaches the tree, so its limits are not computed, and cannot fail.
+  StatusOr<Syntax> with_placeholders(Syntax tree, std::vector<Syntax> skips) {
+    if (!has_now(tree)) return tree;
+    if (is_now(tree)) return misplaced_now(tree);
+    if (is_comparison(tree) && has_clock_argument(tree)) {
+      if (turns_.size() >= kMostComparisons || ++comparisons_ > 2 * kMostComparisons)
+        return rows::expression_error(tree.at, "this condition has too many comparisons with now()",
+                                      "compute the time first, as in CASE ... END > now()");
+      if (choice_in(&tree) == nullptr) return placeholders_for(tree, skips);
+      tree = with_choice_outside(std::move(tree));
+    }
+    const Syntax whole = tree;
+    for (size_t i = 0; i < tree.arguments.size(); ++i) {
+      std::vector<Syntax> own = skips;
+      if (i > 0 && is_case_condition(whole, i - 1) && !has_now(whole.arguments[i - 1]))
+        own.back() =
+            node_like(whole, Syntax::Kind::kCase, {own.back(), truth_like(whole, false), truth_like(whole, true)});
+      RS_ASSIGN_OR_RETURN(argument, with_placeholders(whole.arguments[i], std::move(own)));
+      tree.arguments[i] = std::move(argument);
+      if (std::optional<Syntax> decides = condition_that_decides(whole, i)) skips.push_back(*std::move(decides));
+    }
+    return tree;
+  }
+
+  StatusOr<Syntax> placeholders_for(const Syntax& comparison, const std::vector<Syntax>& skips) {
+    std::vector<Syntax> columns;
+    for (const Syntax& each : without_rounding(comparison)) {
+      RS_ASSIGN_OR_RETURN(limit, limit_in(each, *rows_.rules));
+      const Syntax tick = literal_like(each, rows::Type::kDuration, "1us");
+      std::vector<Syntax> branches;
+      for (const Syntax& skip : skips) branches.insert(branches.end(), {skip, null_like(each)});
+      branches.push_back(limit.is_after ? call_like(each, "+", {limit.value, tick}) : limit.value);
+      RS_ASSIGN_OR_RETURN(
+          time, rows_.compile(skips.empty() ? branches[0] : node_like(each, Syntax::Kind::kCase, branches), text_));
+      turns_.push_back({absl::StrCat("\x1fnow() ", turns_.size()), time.slot, limit.is_end});
+      columns.push_back(rows::column_syntax({turns_.back().name}, true));
+    }
+    return columns.size() == 1 ? columns[0] : node_like(comparison, Syntax::Kind::kAnd, columns);
+  }
+
+  // The value of a comparison at the time of `now`, or before all turns. It is null if its limit is.
+  static rows::Expression value_at(const Turn* now, const Turn& turn) {
+    if (now == nullptr) return rows::call_expression(turn.is_end ? "=" : "!=", {turn.time(), turn.time()});
+    return rows::call_expression(turn.is_end ? "<" : ">=", {now->time(), turn.time()});
+  }
+
+  Status add_truth(const Syntax& form, const Turn* now, TemporalFilter* spec) {
+    rows::Scope scope = rows_.scope();
+    scope.column = [this, now, others = scope.column](const Syntax& column) -> StatusOr<rows::BoundColumn> {
+      const auto turn = std::ranges::find(turns_, column.text, &Turn::name);
+      if (turn == turns_.end()) return others(column);
+      return rows::BoundColumn{.slot = rows_.compute(value_at(now, *turn)), .type = rows::Type::kBoolean};
+    };
+    std::vector<Syntax> branches = {form, truth_like(form, true)};
+    if (now != nullptr)  // A turn that is null never comes.
+      branches.insert(branches.begin(),
+                      {call_like(form, "is_null", {rows::column_syntax({now->name}, true)}), null_like(form)});
+    RS_ASSIGN_OR_RETURN(truth, rows::bind_expression(node_like(form, Syntax::Kind::kCase, branches), text_, scope));
+    spec->truths.push_back(rows_.compute(std::move(truth.expression)));
+    return Ok();
+  }
+
+  const std::string_view text_;
+  RowBuilder& rows_;
+  std::vector<Turn> turns_;
+  size_t comparisons_ = 0;  // It also counts those that were split by a CASE.
+};
 
 Status add_filter(const Syntax& condition, std::string_view text, RowBuilder* rows) {
   RS_ASSIGN_OR_RETURN(bound, rows::bind_condition(condition, text, rows->scope()));
@@ -176,17 +355,27 @@ StatusOr<VerbPtr> plan_temporal_filter(const VerbCall& where, RowBuilder* rows) 
   std::vector<Syntax> conjuncts;
   add_conjuncts(tree, &conjuncts);
   TemporalFilter spec{.input = {}};
+  std::vector<Syntax> others;
   for (const Syntax& each : conjuncts) {
     if (!has_now(each)) {
       RS_RETURN_IF_ERROR(add_filter(each, where.arguments, rows));
       continue;
     }
+    if (!is_comparison(each) || !has_clock_argument(each) || choice_in(&each) != nullptr) {
+      others.push_back(each);
+      continue;
+    }
     for (const Syntax& comparison : without_rounding(each)) {
-      RS_ASSIGN_OR_RETURN(limit, plan_limit(comparison, where.arguments, rows));
-      spec.limits.push_back(limit);
+      RS_ASSIGN_OR_RETURN(limit, limit_in(comparison, *rows->rules));
+      RS_ASSIGN_OR_RETURN(time, rows->compile(limit.value, where.arguments));
+      spec.limits.push_back({time.slot, limit.is_end, limit.is_after});
     }
   }
-  RS_CHECK(!spec.limits.empty(), "the condition calls now()");
+  if (!others.empty()) {
+    const Syntax rest = others.size() == 1 ? others[0] : node_like(tree, Syntax::Kind::kAnd, others);
+    RS_RETURN_IF_ERROR(TurnPlanner(where.arguments, rows).plan(rest, &spec));
+  }
+  RS_CHECK(!spec.limits.empty() || !spec.turns.empty(), "the condition calls now()");
   spec.input.weight = take_weight(rows);
   spec.input.row = rows->pack();
   spec.input.keys = {spec.input.row};

@@ -90,6 +90,7 @@ struct KeyedRows {
 struct UpsertsToWeights {
   static constexpr StoredForm kForm = {.name = "upserts-to-weights"};
   static constexpr OperatorTraits kTraits = kWeightedTraits;
+  static constexpr int64_t kWholeWindow = INT64_MAX;  // As `update_micros`: no row waits.
   KeyedRows input;
   bool emits_at_end = false;   // It emits only the rows that remain at the end of the input.
   std::string first_row = {};  // Unless it is empty, there is no key, and this is the row before any input.

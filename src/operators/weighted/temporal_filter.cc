@@ -1,5 +1,6 @@
 // Each row passes the filter during an interval of epoch time, and is stored until that interval ends. Since the epoch
-// time never goes back, a row whose interval has ended needs no state, and neither does its deletion.
+// time never goes back, a row whose interval has ended needs no state, and neither does its deletion. A row that passes
+// during several intervals is sent once for each.
 //
 // A key is the beginning and the end of the interval, followed by the row's line. Its value is the number of copies.
 // It is due at the beginning until the row has been emitted, and then at the end.
@@ -16,6 +17,7 @@
 namespace rs::weighted {
 namespace {
 constexpr size_t kLimitBytes = sizeof(int64_t);
+constexpr int64_t kAlways = std::numeric_limits<int64_t>::min();  // As the beginning of an interval.
 
 class TemporalSender final : public WeightedSender {
  public:
@@ -23,8 +25,8 @@ class TemporalSender final : public WeightedSender {
       : WeightedSender(spec.input.program, {}, spec.input.weight), spec_(spec) {}
 
  private:
-  bool put_row(const rows::RowBatch& batch, uint32_t row, std::string_view* key, std::string*) override {
-    int64_t begin = std::numeric_limits<int64_t>::min(), end = StateStore::kNeverDue;
+  bool put_row(const rows::RowBatch& batch, uint32_t row, std::string_view* /*key*/, std::string* body) override {
+    int64_t begin = kAlways, end = StateStore::kNeverDue;
     for (const TimeLimit& limit : spec_.limits) {
       const rows::Value& value = batch.slots[limit.slot][row];
       if (value.type != rows::Type::kDuration) return false;  // A comparison with null is not true.
@@ -32,14 +34,45 @@ class TemporalSender final : public WeightedSender {
       if (limit.is_end) end = std::min(end, time);
       if (!limit.is_end) begin = std::max(begin, time);
     }
+    const std::string_view line = batch.slots[spec_.input.row][row].text();
+    if (spec_.turns.empty()) {
+      send_interval(begin, end, line, *body);
+      return false;
+    }
+    find_turns(batch, row);
+    for (size_t i = 0; i + 1 < turns_.size(); ++i)
+      if (turns_[i].passes)
+        send_interval(std::max(begin, turns_[i].time), std::min(end, turns_[i + 1].time), line, *body);
+    return false;
+  }
+
+  // Afterwards turns_ is in order of time, has only those that change the result, and ends with one that does not pass.
+  void find_turns(const rows::RowBatch& batch, uint32_t row) {
+    const auto passes = [&](size_t truth) { return !batch.slots[spec_.truths[truth]][row].is_null(); };
+    turns_.assign({{kAlways, passes(0)}, {StateStore::kNeverDue, false}});
+    for (size_t i = 0; i < spec_.turns.size(); ++i) {
+      const rows::Value& time = batch.slots[spec_.turns[i]][row];
+      if (time.type == rows::Type::kDuration && time.integer > kAlways && time.integer < StateStore::kNeverDue)
+        turns_.push_back({time.integer, passes(i + 1)});
+    }
+    std::ranges::sort(turns_, {}, &Turn::time);
+    turns_.erase(std::ranges::unique(turns_, {}, &Turn::passes).begin(), turns_.end());
+  }
+
+  void send_interval(int64_t begin, int64_t end, std::string_view line, std::string_view body) {
+    if (begin >= end) return;
     key_.clear();
     put_sortable(begin, &key_);
     put_sortable(end, &key_);
-    *key = key_.append(batch.slots[spec_.input.row][row].text());
-    return begin < end;
+    send(key_.append(line), body);
   }
 
+  struct Turn {
+    int64_t time = 0;
+    bool passes = false;  // From then on.
+  };
   const TemporalFilter& spec_;
+  std::vector<Turn> turns_;
   std::string key_;
 };
 

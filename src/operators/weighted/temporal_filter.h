@@ -21,7 +21,12 @@ struct TemporalFilter {
   static constexpr OperatorTraits kTraits = kWeightedTraits;
   KeyedRows input;
   std::vector<TimeLimit> limits = {};
-  void list_slots(SlotList& f) const { f(input, limits); }
+  // The rest of the condition, such as an `or`, can change its value only at these times. Each is a duration since
+  // 1970, or null.
+  std::vector<rows::Slot> turns = {};
+  // That rest is true where these are not null: before the earliest turn, and then at each of `turns`.
+  std::vector<rows::Slot> truths = {};
+  void list_slots(SlotList& f) const { f(input, limits, turns, truths); }
 };
 
 template <class Fields>
@@ -31,6 +36,7 @@ void fields_of(TimeLimit& limit, Fields& f) {
 template <class Fields>
 void fields_of(TemporalFilter& spec, Fields& f) {
   f(spec.input, spec.limits);
+  f.tail(spec, &TemporalFilter::turns, &TemporalFilter::truths);
 }
 
 // Returns false for a text that is not a valid expression.

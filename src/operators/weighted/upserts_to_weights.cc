@@ -106,7 +106,9 @@ class UpsertsOperator final : public WeightedOperator {
       if (spec_.emits_history) note_version(key, change.weight == -1 ? change.row : "");
       co_await pause();
     }
-    if (spec_.window_end)
+    if (spec_.window_end && spec_.update_micros == UpsertsToWeights::kWholeWindow)
+      replace({key, std::string_view(line_).substr(sizeof(int64_t)), read_sortable(line_)});
+    else if (spec_.window_end)
       put_value(Values::kHeld,
                 {key, std::string_view(line_).substr(sizeof(int64_t)), read_sortable(line_) - spec_.update_micros});
     else if (holds_)

@@ -25,7 +25,9 @@ bool is_valid_spec(const WeightedStats& spec) {
   return std::ranges::all_of(spec.stats.aggregations, can_delete);
 }
 bool is_valid_spec(const WeightedOver& spec) { return over::is_valid(spec.over); }
-bool is_valid_spec(const TemporalFilter& spec) { return !spec.input.messages; }
+bool is_valid_spec(const TemporalFilter& spec) {
+  return !spec.input.messages && spec.truths.size() == (spec.turns.empty() ? 0 : spec.turns.size() + 1);
+}
 bool is_valid_spec(const auto&) { return true; }
 
 // Exact quantiles of one slot share the rows of the first of them. Two slots may be computed alike, so the fingerprints

@@ -21,7 +21,7 @@ constexpr const char* kWindowUsage =
     "write: window SIZE [every|cumulate STEP] [on TIME] [delay=5s] [idle=1m] [zone=UTC], or window session GAP [on "
     "TIME]";
 // Besides delay= and idle=, which cut_time_options() reads.
-constexpr std::string_view kWindowOptions[] = {"zone=", "offset=", "fill=", "for=", "late="};
+constexpr std::string_view kWindowOptions[] = {"zone=", "offset=", "fill=", "for=", "late=", "emit="};
 
 // Returns the name of such an option with its equals sign, or else the whole word.
 std::string_view clause_name(std::string_view word) {
@@ -138,7 +138,7 @@ class WindowParser {
     const bool is_step = name == "every" || name == "cumulate";
     if (!is_step && name != "on" && !is_window_option(name))
       return rows::expression_error(
-          word.begin, "expected every, cumulate, on, delay=, idle=, zone=, offset=, fill=, for= or late=",
+          word.begin, "expected every, cumulate, on, delay=, idle=, zone=, offset=, fill=, for=, late= or emit=",
           window_.time && name.find('=') == name.npos ? "if TIME is an expression, put it in parentheses"
                                                       : kWindowUsage);
     if (std::ranges::count(clauses_, is_step ? "every" : name) > 0)
@@ -242,6 +242,7 @@ class WindowPlanner {
     if (name == "zone") return zone(value);
     if (name == "fill") return fill(value);
     if (name == "late") return late(value);
+    if (name == "emit") return emit(value);
     return name == "for" ? fill_span(value) : offset(value);
   }
 
@@ -252,6 +253,17 @@ class WindowPlanner {
                                     advice("write late=update:1h", "write late => 'update:1h'"));
     RS_ASSIGN_OR_RETURN(span, parse_span({word.text.substr(kUpdate.size()), word.begin + kUpdate.size()}));
     window_.update_micros = span;
+    return Ok();
+  }
+
+  Status emit(const StageWord& word) {
+    if (word.text != "changes" || !rows_.rules->has_weights)
+      return rows::expression_error(word.begin, "expected changes, in a job of this version",
+                                    advice("write emit=changes", "write emit => 'changes'"));
+    if (!window_.time)
+      return rows::expression_error(word.begin, "emit=changes needs the time of the rows",
+                                    advice("write: window 1m on TIME emit=changes", "name a column as the time"));
+    window_.shows_open = true;
     return Ok();
   }
 

@@ -65,6 +65,9 @@ Status check_window_without_aggregate(const std::string& verb, const RowBuilder&
   if (rows.window()->update_micros > 0)
     return make_error(ErrorId::kVerbUse, verb + ": late=update needs an aggregate, whose values it can correct",
                       {{"next", "remove late=, or use stats, count, sum, avg, min or max"}});
+  if (rows.window()->shows_open)
+    return make_error(ErrorId::kVerbUse, verb + ": emit=changes needs an aggregate, whose values it can update",
+                      {{"next", "remove the option emit, or aggregate the rows of each window first"}});
   if (rows.window()->row_count > 0)
     return make_error(ErrorId::kVerbUse, verb + ": only an aggregate can follow a window of rows",
                       {{"next", "use stats, count, sum, avg, min or max, or a window of time"}});
@@ -112,11 +115,23 @@ VerbPtr finish_whole_rows(TimedSpec spec, Inner inner, RowBuilder* rows) {
   return timed_verb(std::move(spec));
 }
 
-// The windows stay open for longer and emit each change. The converter withholds those until the usual end.
-StatusOr<VerbPtr> correct_closed_windows(int64_t update_micros, TimedSpec* spec, RowBuilder* rows) {
-  if (const char* const why = why_not_early(*spec))
-    return make_error(ErrorId::kVerbUse, std::string("these windows cannot take late=update, because ") + why,
-                      {{"next", "remove late=, or use a longer step after `every`"}});
+// Returns for how long before a window closes its result is shown and updated. See UpsertsToWeights::update_micros.
+int64_t span_of_updates(const StageContext& stage, const RowBuilder& rows) {
+  if (!stage.emits_changes || !rows.window()) return 0;
+  if (rows.window()->shows_open) return weighted::UpsertsToWeights::kWholeWindow;
+  return updates_windows(*rows.window(), stage, rows) ? rows.window()->update_micros : 0;
+}
+
+// The windows emit each change. With late=update they stay open for longer, and the converter withholds the changes
+// until the usual end, unless the window has emit=changes.
+StatusOr<VerbPtr> update_window_results(int64_t update_micros, TimedSpec* spec, RowBuilder* rows) {
+  if (const char* const why = why_not_early(*spec)) {
+    const std::string option =
+        update_micros == weighted::UpsertsToWeights::kWholeWindow ? "emit=changes" : "late=update";
+    return make_error(
+        ErrorId::kVerbUse, "these windows cannot take " + option + ", because " + why,
+        {{"next", "remove " + option.substr(0, option.find('=') + 1) + ", or use a longer step after `every`"}});
+  }
   spec->emits_early = true;
   return weighted::plan_converter({.input = {}, .window_end = rows->columns()[1].slot, .update_micros = update_micros},
                                   rows);
@@ -153,8 +168,8 @@ StatusOr<PlannedVerb> finish_stats(StatsSpec spec, std::vector<RowColumn> column
                       {{"next", "use quantile(x, 0.5) or quantile_cont(x, 0.5)"}});
   if (rows->weight()) return weighted::plan_stats(std::move(spec), std::move(columns), stage, rows);
   const bool needs_weights = stage.needs_weights && !spec.aggregations.empty();
-  const bool updates = stage.emits_changes && rows->window() && updates_windows(*rows->window(), stage, *rows);
-  const int64_t update_micros = updates ? rows->window()->update_micros : 0;
+  const int64_t update_micros = span_of_updates(stage, *rows);
+  const bool updates = update_micros > 0;
   const auto bound = std::ranges::find_if(spec.keys, [&](rows::Slot key) { return rows->is_window_bound(key); });
   std::optional<TimeUse> use;
   std::optional<TimedSpec> timed = take_timing(true, stage, rows, &use);
@@ -190,7 +205,7 @@ StatusOr<PlannedVerb> finish_stats(StatsSpec spec, std::vector<RowColumn> column
   take_inner_program(&*timed, rows);
   rows->read_results(std::move(columns), bounds.size() + keys);
   if (!bounds.empty()) mark_bounds(*timed, rows->columns()[0].slot, rows->columns()[1].slot, rows);
-  RS_ASSIGN_OR_RETURN(converter, updates ? correct_closed_windows(update_micros, &*timed, rows) : VerbPtr());
+  RS_ASSIGN_OR_RETURN(converter, updates ? update_window_results(update_micros, &*timed, rows) : VerbPtr());
   if (needs_weights && timed->timing.kind == Timing::Kind::kExpiry)
     converter = weighted::plan_converter({.input = {}, .expiry_micros = timed->timing.span_micros}, rows);
   return PlannedVerb{timed_verb(std::move(*timed)), use, converter, updates};

@@ -14,6 +14,7 @@
 #include "plan/bind/changes.h"
 #include "plan/bind/declared_table_types.h"
 #include "plan/bind/flat_records.h"
+#include "plan/bind/markdown_table.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/bind/sink_table.h"
 #include "plan/bind/stream_key.h"
@@ -153,6 +154,14 @@ class SinkBinder {
     return Ok();
   }
 
+  Status finish_markdown() {
+    RS_RETURN_IF_ERROR(check_markdown_sink(job_.sink));
+    layout_.columns = builder().known_names();
+    layout_.header = markdown_header(builder().columns());
+    rows_.flush(plan_markdown_row(&builder()));
+    return Ok();
+  }
+
   Status finish_csv() {
     RS_RETURN_IF_ERROR(select_parquet_columns(job_, &builder()));
     RS_ASSIGN_OR_RETURN(all_keys, writes_all_keys(job_, builder()));
@@ -168,6 +177,7 @@ class SinkBinder {
                             (rows_.lost_at.empty() ? "plain lines have no columns"
                                                    : "after `" + rows_.lost_at + "` the columns have no names"),
                         {{"next", "use > file:PATH to write the lines unchanged, or name columns with `parse`"}});
+    if (job_.sink.options.contains(kMarkdownOption)) return finish_markdown();
     RS_ASSIGN_OR_RETURN(options, parse_table_options(job_.sink.options, true));
     // Rows of CSV keep their separator, as their cells keep their decimal marks.
     const bool keeps_separator = job_.source.format == TableFormat::kCsv && !builder().facts.aggregated;

@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "base/variants.h"
 #include "connectors/external/external.h"
+#include "connectors/tail/tail.h"
 #include "engine/framed/operator_process.h"
 #include "engine/framed/operator_work.h"
 #include "engine/time/time_paths.h"
@@ -288,7 +289,7 @@ class Planner {
     bound.source.quarantines = source.settings.contains("on_error");
     if (source.is_external() || source.is_generated() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
-    if (source.scheme == "tail" && source.settings.contains("until")) bound.source.config = source.settings.at("until");
+    if (source.scheme == "tail") bound.source.config = tail_config(source.settings);
     RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
     bind_table_records(job_, input, bound.files, &bound.source);
     if (!source.table || options_.cluster || is_live(source) || bound.files.empty()) return bound;

@@ -130,6 +130,7 @@ std::string read_option(const std::string& name, const std::string& value, Table
   if (name == "directories")
     return unless(read_directories(value, to), "none, or columns of these types: day:date,hour:bigint,zip:text");
   if (name == "order") return unless(read_orders(value, &to->syntax.orders), "the positions of each file's columns");
+  if (name == "markdown") return unless(value == "true", "true");
   if (name == "types") return unless(parse_schema(value).ok(), "the types of a parquet: sink");
   if (name == "schema" || name == "reading") {
     (name == "schema" ? to->schema : to->reading) = value;
@@ -185,8 +186,8 @@ StatusOr<TableOptions> parse_table_options(const TableWords& words, bool of_sink
   TableOptions options;
   for (const auto& [name, value] : words) {
     // With `submit`, the command converts JSON to Parquet, and the job on the cluster checks the types. With
-    // limits=none, the rows are only shown, so they may have values that Parquet lacks.
-    const bool is_written = of_sink ? is_json && (name == "types" || name == "limits")
+    // limits=none, the rows are only shown, so they may have values that Parquet lacks. COPY writes markdown=.
+    const bool is_written = of_sink ? (is_json ? name == "types" || name == "limits" : name == "markdown")
                                     : (is_json ? std::ranges::count(kWrittenJsonOptions, name)
                                                : std::ranges::count(kWrittenCsvOptions, name)) > 0;
     if (std::ranges::count(known, name) == 0 && !is_written) {

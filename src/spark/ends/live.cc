@@ -30,6 +30,8 @@ std::string job_identity(const JobSpec& job) { return absl::StrCat(absl::Hex(has
 Status check_live_source(const SourceSpec& source, const JobSpec& job) {
   if (!is_live_source(source)) return Ok();
   if (source.scheme == "kafka") return check_kafka_source(source, job);
+  if (source.scheme == "tail" && source.settings.contains("from") && source.settings.at("from") == "latest")
+    return not_in_spark("from=latest with tail:", "it has no translation", "omit it, or use the embedded engine");
   if (source.scheme == "tail") return Ok();
   return not_in_spark(source.scheme + ":", "Spark's file source would skip or misread some objects",
                       "read the objects that exist now without tail:, or use the embedded engine");

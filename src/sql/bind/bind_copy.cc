@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/rules.h"
 #include "connectors/partitioned/partitioning.h"
+#include "plan/bind/markdown_table.h"
 #include "plan/bind/output_names.h"
 #include "plan/syntax/ends.h"
 #include "plan/syntax/job_text.h"
@@ -57,17 +58,22 @@ class CopyTranslation {
                        {"jsonl", "json:"},
                        {"ndjson", "json:"},
                        {"parquet", "parquet:"},
-                       {"avro", "avro:"}},
-                      "write FORMAT csv, json, parquet or avro; a spreadsheet opens CSV");
-    StatusOr<SinkSpec> described = describe_sink(copy_.text.text, format.value_or(""));
+                       {"avro", "avro:"},
+                       {"markdown", kMarkdownOption}},
+                      "write FORMAT csv, json, parquet, avro or markdown; a spreadsheet opens CSV");
+    const bool is_markdown = format == kMarkdownOption;
+    StatusOr<SinkSpec> described = describe_sink(copy_.text.text, is_markdown ? "csv:" : format.value_or(""));
     if (!described.ok()) builder_.fail(copy_.text.at, described.status());
     if (builder_.failed()) return {};
     sink_ = *std::move(described);
     const std::string typed = sink_text(sink_);
+    if (is_markdown) sink_.options[kMarkdownOption] = "true";
     read_text_options();
     read_partitions(columns);
     read_compression();
     given_.finish(kForeignCopyOptions);
+    if (const Status fits = is_markdown ? check_markdown_sink(sink_) : Ok(); !fits.ok())
+      builder_.fail(copy_.text.at, fits);
     if (builder_.failed() || sink_text(sink_) == typed) return sink_;
     const StatusOr<SinkSpec> checked = checked_sink(sink_);
     if (!checked.ok()) builder_.fail(copy_.text.at, checked.status());
@@ -77,7 +83,7 @@ class CopyTranslation {
   // Such a sink must know its columns before the first row.
   bool needs_projection() const {
     return null_text_ || date_format_ || time_format_ || !partition_columns_.empty() ||
-           sink_.options.contains("header");
+           sink_.options.contains("header") || sink_.options.contains(kMarkdownOption);
   }
 
   Expr written_value(const NamedColumn& column) const {
@@ -113,9 +119,10 @@ class CopyTranslation {
     }
     null_text_ = given_.text({"null", "nullstr"});
     if (null_text_) require_csv();
-    if (null_text_ == "") null_text_.reset();
+    if (null_text_ == "" && !sink_.options.contains(kMarkdownOption)) null_text_.reset();
     if (double number = 0; null_text_ && null_text_->find_first_of("=@+-") == 0 &&
-                           !absl::SimpleAtod(*null_text_, &number) && !sink_.options.contains("formulas"))
+                           !absl::SimpleAtod(*null_text_, &number) && !sink_.options.contains("formulas") &&
+                           !sink_.options.contains(kMarkdownOption))
       given_.refuse("a spreadsheet would take it for a formula; to write it anyway, write TO 'csv:FILE formulas=keep'");
     date_format_ = given_.text({"dateformat", "date_format"});
     time_format_ = given_.text({"timestampformat", "timestamp_format"});
@@ -188,7 +195,8 @@ SinkSpec Binder::copy_sink(const Statement& copy, Table* table) {
   if (translation.tunes_files) warn("the sink chooses its own row groups, encodings and level of compression");
   // Rows of CSV would keep the separator of their input, but whoever states that one expects DuckDB's default.
   const auto states_delimiter = [](const auto& source) { return source.first.options.contains("separator"); };
-  if (sink.csv && std::ranges::any_of(sources_, states_delimiter)) sink.options.try_emplace("separator", "comma");
+  if (sink.csv && !sink.options.contains(kMarkdownOption) && std::ranges::any_of(sources_, states_delimiter))
+    sink.options.try_emplace("separator", "comma");
   if (builder_.failed() || !translation.needs_projection()) return sink;
   table->columns = fixed_columns(*table, copy.at);
   std::vector<Output> outputs;

@@ -183,11 +183,11 @@ std::vector<Expr> Binder::time_window(const TableReference& function, Block* blo
     const Expr value = given.kind == Syntax::Kind::kColumn ? text_expr(given.text) : constant(given);
     const std::optional<int64_t> micros = constant_micros(call_expr("cast_duration", types::kDuration, {value}));
     window.options[option.text] = micros ? rows::duration_literal(*micros) : value.text;
-    constexpr std::string_view kOptions[] = {"delay", "idle", "zone", "offset", "fill", "for", "late"};
+    constexpr std::string_view kOptions[] = {"delay", "idle", "zone", "offset", "fill", "for", "late", "emit"};
     if (std::ranges::count(kOptions, std::string_view(option.text)) == 0 ||
         !is_option_word(window.options[option.text]))
       builder_.fail(option.at, "this is not an option of a window",
-                    "the options are delay, idle, zone, offset, fill, for and late, as in delay => '5s'");
+                    "the options are delay, idle, zone, offset, fill, for, late and emit, as in delay => '5s'");
   }
   if (builder_.rules->has_column_types) {
     for (Expr& bound : bounds) bound.type = builder_.facts(bound.column).type = computed_timestamp(time.type);

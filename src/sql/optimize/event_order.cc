@@ -123,7 +123,8 @@ bool only_appends(const RelationPtr& rows, const PlanBuilder& builder) {
     case kOver:
       return follows_event_order(relation, builder);
     case kTimeWindow:
-      return !relation.window.options.contains("late") && !has_other_time(relation, builder);
+      return !relation.window.options.contains("late") && !relation.window.options.contains("emit") &&
+             !has_other_time(relation, builder);
     case kTemporalJoin:
       return relation.order.empty() || !is_other_time(relation.order[0].value, relation.input(), builder);
     case kJoin:

@@ -274,8 +274,9 @@ class Lowering {
   // Without an aggregate, the bounds of fixed windows are arithmetic on the time.
   RelationPtr compute_bounds(const Relation& windows) {
     const TimeWindow& window = windows.window;
-    const bool is_plain =
-        std::ranges::all_of(window.options, [](auto& each) { return each.first == "delay" || each.first == "idle"; });
+    const bool is_plain = std::ranges::all_of(window.options, [](auto& each) {
+      return each.first == "delay" || each.first == "idle" || (each.first == "emit" && each.second == "changes");
+    });
     if (window.kind == TimeWindow::Kind::kSession || windows.order.empty() || !is_plain || window.step_micros == 0 ||
         window.size_micros == 0 || window.size_micros / window.step_micros > kMostHops) {
       if (has_other_time(windows, builder_))

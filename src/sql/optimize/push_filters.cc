@@ -410,8 +410,10 @@ class FilterPusher {
     for (RelationPtr& table : graph.tables) {
       const ColumnSet columns = columns_of(*table);
       Conditions own = take_for_input(&graph.conditions, *table, is_live);
-      for (const Expr& condition : graph.conditions)
+      for (const Expr& condition : graph.conditions) {
+        if (is_live && uses_now(condition)) continue;  // A second filter on now() would store the rows again.
         if (std::optional<Expr> implied = implied_condition(condition, columns)) own.push_back(*std::move(implied));
+      }
       table = push(table, std::move(own));
     }
     derive_equalities(graph.tables, &graph.conditions, &builder_);

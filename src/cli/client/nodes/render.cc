@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <set>
+#include <utility>
 
 #include "cli/client/fields.h"
 #include "cli/client/screen.h"
@@ -172,6 +174,20 @@ StatusOr<std::string> status_text(std::string_view json) {
   std::string shown =
       aligned(rows) + file_warnings(part(answer, "files")) + failed_job_warnings(part(answer, "failed_jobs"));
   for (const std::string& warning : texts_in(answer, "warnings")) shown += "warning: " + warning + "\n";
+  return shown;
+}
+
+std::string absent_node_warnings(std::string_view json) {
+  const Json answer = read_json(json);
+  const Json& nodes = list_in(answer, "nodes");
+  std::set<std::string> named;
+  for (const Json& node : nodes)
+    if (text(node, "state") == "alive") named.insert(text(node, "name"));
+  std::string shown;
+  for (const auto& [state, fate] : {std::pair("failed", " is down\n"), std::pair("suspect", " does not respond\n")})
+    for (const Json& node : nodes)
+      if (text(node, "state") == state && named.insert(text(node, "name")).second)
+        shown += "warning: node " + printable(text(node, "name")) + fate;
   return shown;
 }
 

@@ -14,6 +14,8 @@ StatusOr<std::string> suspects_text(std::string_view json, bool all);
 StatusOr<std::string> protocol_text(std::string_view json);  // "<gossip, suspect>"
 StatusOr<std::string> drop_text(std::string_view json);      // "10 %"
 StatusOr<std::string> status_text(std::string_view json);
+// A warning for each failed or suspected node in the list of nodes, unless a node of that name is alive.
+std::string absent_node_warnings(std::string_view json);
 StatusOr<std::string> config_text(std::string_view json, bool origin);
 StatusOr<std::string> event_text(std::string_view json);
 
