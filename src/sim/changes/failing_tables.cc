@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -15,11 +16,14 @@
 #include "lifecycle/rebuild.h"
 #include "plan/plan.h"
 #include "plan/sample/recognize.h"
+#include "sim/changes/alert_receiver.h"
 #include "sim/changes/modeled_ends.h"
 #include "sim/sim_sinks.h"
 
 namespace rs::sim {
 namespace {
+constexpr const char* kAlertOutput = "out/alerts";
+
 struct TableLine {
   int64_t k = 0, v = 0, divisor = 1;
   int64_t arrival_ns = 0;
@@ -53,15 +57,28 @@ TableLog draw_table_log(bool has_zeros, bool is_malformed, io::SimRandom* random
 
 class FailingEnds final : public ModeledEnds {
  public:
-  FailingEnds(io::SimWorld* world, Verdict* verdict)
+  FailingEnds(bool has_alert, io::SimWorld* world, Verdict* verdict)
       : random_(world->seed, "failing tables"),
         logs_{draw_table_log(false, random_.below(3) == 0, &random_), draw_table_log(random_.coin(), false, &random_)},
         has_totals_{random_.coin(), random_.coin()},
         verdict_(*verdict),
         sinks_(world, kMillisecond),
-        views_(world->seed, std::bind_front(&FailingEnds::compare, this), verdict) {}
+        views_(world->seed, std::bind_front(&FailingEnds::compare, this), verdict) {
+    if (!has_alert) return;
+    alert_.emplace(verdict);
+    sinks_.on_append = [this](const std::string&, const std::string& token, std::string_view messages) {
+      if (messages.empty()) return;
+      const Epoch epoch = decode_token(token).value().inbox.last;
+      const size_t lines = logs_[0].lines_before(positions_[epoch.value][0].offset);
+      alert_->take(messages);
+      alert_->expect(keys_with_odd_counts(lines), absl::StrCat("after epoch ", epoch.value));
+    };
+  }
 
-  std::string job_text(bool is_guarded, bool has_late_view) const {
+  // Each `version` of the alert's query has other rows for the same keys, and needs a backfill.
+  std::string job_text(bool is_guarded, bool has_late_view, uint32_t version) const {
+    const std::string alert = absl::StrCat(" | tee (by k | stats n=count(), q=sum(v + ", version,
+                                           ") | where n % 2 = 1 > json:stream:alerts alert=odd)");
     const auto branch = [&](size_t input) {
       return absl::StrCat(
           " | set q = v // ", is_guarded ? "nullif(d, 0)" : "d",
@@ -70,7 +87,7 @@ class FailingEnds final : public ModeledEnds {
     };
     return absl::StrCat("json:tail:/in/0 | also (json:tail:/in/1", branch(1), ")",
                         has_late_view ? " | tee (by k | stats n=count(), q=coalesce(sum(v * d), 0) > view:out2)" : "",
-                        branch(0));
+                        alert_ ? alert : "", branch(0));
   }
   const std::string& text_of(size_t input) const { return logs_[input].text; }
   void add_late_view(Epoch last) {
@@ -94,12 +111,13 @@ class FailingEnds final : public ModeledEnds {
     return std::make_unique<JoinedSource>(context, open);
   }
   std::unique_ptr<Task> make_local_sink(TaskId, Incarnation, const TaskWorld&, std::function<void()>) override {
-    RS_CHECK(false, "all sinks of the job are views");
+    RS_CHECK(false, "no sink of the job is local");
     return nullptr;
   }
   std::unique_ptr<Sink> open(TaskId task, Incarnation writer, const std::string& output, std::string* last_token,
                              std::function<void()> woken) override {
-    return sinks_.open(task, writer, output, last_token, std::move(woken));
+    // The alert keeps its token when an update gives its task another id.
+    return sinks_.open(output == kAlertOutput ? TaskId(0) : task, writer, output, last_token, std::move(woken));
   }
 
   // A view that still has an error at the end of the input fails the job.
@@ -111,6 +129,7 @@ class FailingEnds final : public ModeledEnds {
   uint64_t compared_epochs() const override { return compared_epochs_; }
   void finished() override {
     views_.finish();
+    if (alert_) alert_->expect(keys_with_odd_counts(logs_[0].lines.size()), "in the end");
     for (size_t view = 0; view < inputs_of_views_.size(); ++view)
       if (shown_[view] != wanted_rows(view, logs_[inputs_of_views_[view]].lines.size(), true))
         verdict_.breach(Invariant::kRecomputed, absl::StrCat("view ", view, " does not end with all rows of its log"));
@@ -206,6 +225,13 @@ class FailingEnds final : public ModeledEnds {
     std::optional<size_t> history_end_;  // It is set in the source of a backfill.
   };
 
+  std::set<int64_t> keys_with_odd_counts(size_t lines) const {
+    std::set<int64_t> keys;
+    for (const TableLine& line : std::span(logs_[0].lines).first(lines))
+      if (keys.erase(line.k) == 0) keys.insert(line.k);
+    return keys;
+  }
+
   // Returns nothing if one of the lines fails.
   std::optional<ViewRows> wanted_rows(size_t view, size_t lines, bool is_guarded) const {
     const size_t input = inputs_of_views_.at(view);
@@ -256,6 +282,7 @@ class FailingEnds final : public ModeledEnds {
   Verdict& verdict_;
   SimSinks sinks_;
   ViewReaders views_;
+  std::optional<AlertReceiver> alert_;
   std::map<uint64_t, std::array<Position, 2>> positions_;  // By epoch.
   std::vector<size_t> inputs_of_views_ = {0, 1};
   std::array<std::optional<ViewRows>, 3> shown_;
@@ -281,6 +308,11 @@ StatusOr<NextLayout> plan_failing_tables(const FailingEnds& ends, const std::str
   RS_ASSIGN_OR_RETURN(planned, plan_job(job, inputs, options));
   Graph& graph = planned.segments[0];
   graph.source = graph.joined.at(0).source = {.endless = true};
+  for (TaskSpec& task : graph.tasks) {  // The host must not take the alert's sink for a stream of its cluster.
+    if (!task.sink || is_view_sink(task)) continue;
+    task.sink->connector = "hydfs";
+    task.sink->path = kAlertOutput;
+  }
   graph.result_inputs.clear();  // Both logs may have stopped at the same time.
   graph.policy = settings.policy;
   graph.credit_bytes = settings.credit_bytes;
@@ -290,7 +322,7 @@ StatusOr<NextLayout> plan_failing_tables(const FailingEnds& ends, const std::str
 
 Job make_job_with_failing_tables(const Workload& workload, io::SimWorld* world, Verdict* verdict) {
   const auto random = std::make_shared<io::SimRandom>(world->seed, "failing plan");
-  const auto ends = std::make_shared<FailingEnds>(world, verdict);
+  const auto ends = std::make_shared<FailingEnds>(workload.knob("alerts").low > 0, world, verdict);
   Graph settings;
   settings.credit_bytes = workload.knob("credit_bytes").draw(random.get());
   SourcePolicy& policy = settings.policy;
@@ -298,7 +330,7 @@ Job make_job_with_failing_tables(const Workload& workload, io::SimWorld* world, 
       workload.knob("epoch_bytes").draw(random.get());
   policy.live_min_ns = static_cast<int64_t>(random->between(10'000, 2'000'000));
   policy.epoch_ns = policy.live_max_ns = 4 * policy.live_min_ns;
-  StatusOr<NextLayout> first = plan_failing_tables(*ends, ends->job_text(false, false), settings, random.get());
+  StatusOr<NextLayout> first = plan_failing_tables(*ends, ends->job_text(false, false, 0), settings, random.get());
   if (!first.ok()) verdict->breach(Invariant::kReason, first.status().ToString());
   RS_CHECK(first.ok(), "the planner accepts the job");
   Job job;
@@ -310,7 +342,7 @@ Job make_job_with_failing_tables(const Workload& workload, io::SimWorld* world, 
   const bool backfills = workload.knob("backfills").low > 0;
   job.plan_again = [=, layout = uint32_t{0}](const ComparedJob& before) mutable -> StatusOr<NextLayout> {
     const bool guards = *is_guarded || random->below(3) > 0;
-    RS_ASSIGN_OR_RETURN(next, plan_failing_tables(*ends, ends->job_text(guards, backfills), settings, random.get()));
+    RS_ASSIGN_OR_RETURN(next, plan_failing_tables(*ends, ends->job_text(guards, backfills, layout + 1), settings, random.get()));
     Graph former = before.graph;  // The planner must take the first input for a log, and the host must not.
     if (backfills) former.source.connector = next.graph.source.connector = "tail";
     RS_ASSIGN_OR_RETURN(change,
