@@ -36,6 +36,7 @@ nav:
       - concepts/exactly-once.md
       - concepts/glossary.md
   - Guides:
+      - guides/recipes.md
       - guides/parse.md
       - guides/expressions.md
       - guides/aggregate.md
