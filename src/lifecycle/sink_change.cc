@@ -21,9 +21,11 @@ Status changed_sink(const std::string& before, const std::string& after) {
 }
 
 Status changed_alert(const std::string& name) {
-  return make_error(
-      ErrorId::kUpdateRefused, "the key, the delay and the options of the alert " + name + " cannot change",
-      {{"next", "drop the alert, and create it again in a second update; its present keys then fire again"}});
+  return make_error(ErrorId::kUpdateRefused,
+                    "the key, the delay and the options of the alert " + name + " cannot change",
+                    {{"next",
+                      "drop the alert, and create it again in a second update, with a new name for a file; its present "
+                      "keys then fire again"}});
 }
 
 std::optional<uint32_t> quarantine_group(const Graph& graph) {
@@ -108,12 +110,20 @@ Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChang
     const bool is_written =
         old.spec->mode != SinkMode::kFinal &&
         (old.spec->parquet.empty() || !old.spec->partitioning.empty() || old.spec->mode == SinkMode::kToken);
+    if (!old.alert.empty()) {
+      change->lines.push_back("remove the alert " + old.alert + ", without resolving its keys");
+      continue;
+    }
     change->lines.push_back(
         absl::StrCat("remove the sink `", old.id,
                      is_written ? "`; its output stays as it is" : "`; its output will not be written"));
   }
   for (const ComparedSink& sink : sinks) {
     const auto old = std::ranges::find(old_sinks, sink.id, &ComparedSink::id);
+    if (old == old_sinks.end() && !sink.alert.empty()) {
+      change->lines.push_back("add the alert " + sink.alert + ", which fires for the present keys");
+      continue;
+    }
     if (old == old_sinks.end()) {
       const bool is_filled = GroupGraph(after.graph).gate_of(sink.group).has_value();
       change->lines.push_back("add the sink `" + sink.id + "`, which gets " +

@@ -474,11 +474,11 @@ void EngineHost::check_bounds(const Endpoint& end, Life* life) {
 }
 
 // What a sender holds are epochs that not all have acknowledged. How large an epoch is shows when it has left.
-// A sender of which none has left may still have held a chunk that a crash made void.
+// A sender of which none has left may still have held a chunk that a crash made void, and whose size nobody has seen.
 void EngineHost::check_held() {
   for (const auto& [task, held] : most_held_) {
     const uint64_t epochs = network_.watch().largest_epoch(task) * (job_.graph.window_epochs + 1);
-    const uint64_t bound = epochs > 0 ? epochs : network_.watch().largest_chunk();
+    const uint64_t bound = epochs > 0 ? epochs : kChunkBytes;
     if (held > bound && !excuses_.output_restored) {
       verdict_.breach(Invariant::kHeld,
                       absl::StrCat(job_.graph.tasks[task.value].name, " held ", held, " bytes of at most ", bound));

@@ -52,7 +52,7 @@ class JobRun {
       mended_ = true;
       host_->settle();
       run_until(world_.clock.now_ns() + (ticks() ? kTickingLivenessNs : kLivenessNs) + witness_wait_ns());
-      if (!over() && ticks()) outputs_->finished();  // This names the lines that differ.
+      if (!over() && ticks() && !job_.changes) outputs_->finished();  // This names the lines that differ.
       if (!over() && !has_forgotten())
         verdict_.breach(Invariant::kForgets, absl::StrCat("its joins hold ", host_->join_keys().value_or(0),
                                                           " keys instead of ", job_.keys_at_rest.value_or(0)));

@@ -61,7 +61,7 @@ OutboxOptions outbox_options(const Graph& graph, TaskId id, const TaskSpec& spec
           .window_epochs = window,
           .output_of = outputs_by_channel(spec),
           .spool = spool,
-          .reports_fill = serves_views(graph)};
+          .reports_fill = awaits_input(graph)};
 }
 }  // namespace
 

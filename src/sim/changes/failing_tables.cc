@@ -342,12 +342,14 @@ Job make_job_with_failing_tables(const Workload& workload, io::SimWorld* world, 
   const bool backfills = workload.knob("backfills").low > 0;
   job.plan_again = [=, layout = uint32_t{0}](const ComparedJob& before) mutable -> StatusOr<NextLayout> {
     const bool guards = *is_guarded || random->below(3) > 0;
-    RS_ASSIGN_OR_RETURN(next, plan_failing_tables(*ends, ends->job_text(guards, backfills, layout + 1), settings, random.get()));
+    RS_ASSIGN_OR_RETURN(
+        next, plan_failing_tables(*ends, ends->job_text(guards, backfills, layout + 1), settings, random.get()));
     Graph former = before.graph;  // The planner must take the first input for a log, and the host must not.
     if (backfills) former.source.connector = next.graph.source.connector = "tail";
     RS_ASSIGN_OR_RETURN(change,
                         continue_job({before.identity, former}, next.identity, {.layout = layout++}, &next.graph));
     next.graph.source.connector = before.graph.source.connector;
+    next.graph.policy.tick_ns = 0;  // The alert's backlog asks for ticks, but this job ends with its input.
     next.origins = std::move(change.groups);
     next.filled = std::move(change.filled);
     next.begins = [=](Epoch last) {

@@ -1,9 +1,11 @@
 // The sinks of results that change: their keys, and the order of a display.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/error.h"
 #include "base/rules.h"
 #include "connectors/alert.h"
@@ -25,6 +27,25 @@ std::string key_columns(const Sink& sink, const Rules& rules) {
   }
   return absl::StrJoin(names, ",");
 }
+
+// The one row of a LIMIT 1 passes from key to key, so it does not stand for a key of its own.
+SinkSpec with_alert_key(const Sink& sink, PlanBuilder* builder) {
+  SinkSpec spec = sink.spec;
+  if (spec.settings.contains(kAlertKeySetting)) return spec;
+  if (unique_key(sink.relation, KeyCopies::kOnlyItself) == ColumnSet()) {
+    const auto is_ranking = [](const RelationPtr& step) {
+      return step->kind == Relation::Kind::kTop || step->kind == Relation::Kind::kLimit;
+    };
+    if (std::ranges::any_of(in_dependency_order({sink.relation}), is_ranking))
+      builder->fail(sink.at, "the alert " + alert_name(spec) + " needs the columns that identify a row",
+                    "add KEY (COLUMN, ...) before TO; to treat all rows as one, write alert_key=none after the sink");
+    spec.settings[kAlertKeySetting] = kNoAlertKey;
+  } else if (const std::string key = key_columns(sink, *builder->rules); !key.empty() && key != kNoAlertKey) {
+    const std::set<std::string> sorted = absl::StrSplit(key, ',');  // A new query may have them in another order.
+    spec.settings[kAlertKeySetting] = absl::StrJoin(sorted, ",");
+  }
+  return spec;
+}
 }  // namespace
 
 // Another system keeps the rows of expired keys, unless the script asks for their deletions or a row can leave
@@ -37,13 +58,7 @@ bool Emitter::only_replaces_and_expires(const Relation& relation) const {
 
 SinkSpec Emitter::sink_of_changes(const Sink& sink) {
   SinkSpec spec = sink.spec;
-  if (is_alert(spec)) {
-    const std::string key = key_columns(sink, *builder_.rules);
-    const bool has_one_row = unique_key(sink.relation, KeyCopies::kOnlyItself) == ColumnSet();
-    if (has_one_row || (!key.empty() && key != kNoAlertKey))
-      spec.settings.try_emplace(kAlertKeySetting, has_one_row ? kNoAlertKey : key);
-    return spec;
-  }
+  if (is_alert(spec)) return with_alert_key(sink, &builder_);
   const bool has_key = spec.settings.contains("key");
   if (spec.settings.contains("changes") && (has_key || spec.settings.at("changes") == "weights")) return spec;
   if (spec.is_view() || (spec.connector().takes_deletions && !spec.settings.contains("mode"))) {

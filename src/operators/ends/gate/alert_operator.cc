@@ -39,27 +39,24 @@ class AlertOperator final : public GateOperator {
     std::string members = {};  // The row without its braces.
   };
   static constexpr std::string_view kRowsGroup = "rows";
-  static constexpr std::string_view kIsCompleteFlag = "complete";  // The result has had all the input that it found.
-  static constexpr char kKeyMark = 'k';                            // It sets the keys apart from that flag.
   static constexpr int64_t kDueAtOnce = 0;
 
   StateStore& keys() { return state_.values(Values::kCurrent); }
   int64_t now_micros() const { return closed_.time_ns / 1000; }
 
-  Deadline next_deadline(const TimeProgress&) override {
-    return has_flag(kIsCompleteFlag) && first_error().ok() ? Deadline{keys().next_due()} : Deadline();
-  }
+  Deadline next_deadline(const TimeProgress&) override { return is_silent_ ? Deadline() : Deadline{keys().next_due()}; }
 
-  // A new or replaced result says nothing until it is complete, because its keys come and go while it reads history.
+  // The alert is silent until the job has read the input that it found at its start. Otherwise the keys of a new result
+  // would come and go with its history, and after a restart the clock would overtake the unread rows.
   Steps apply_epoch() override {
     const Status error = first_error();
     if (closed_.final) fail(error);
     const bool is_fill = (input_.controls() & kHold) != 0;
     if (is_fill) co_await forget_rows();
     co_await update_groups();
-    const bool awaits_input = !has_flag(kIsCompleteFlag) && (closed_.is_filling || closed_.lacks_input());
-    if (is_fill || (awaits_input && !broken(Variant::kAlertSeesHistory)) || !error.ok()) co_return;
-    set_flag(kIsCompleteFlag, true);
+    const bool awaits_input = (closed_.is_filling || closed_.lacks_input()) && !broken(Variant::kAlertSeesHistory);
+    is_silent_ = is_fill || awaits_input || !error.ok();
+    if (is_silent_) co_return;
     while (const std::optional<StateStore::Entry> due = keys().take_due(now_micros())) {
       settle(std::string(due->key.bytes), decoded(due->value));
       co_await pause();
@@ -67,12 +64,11 @@ class AlertOperator final : public GateOperator {
   }
 
   Steps forget_rows() {
-    set_flag(kIsCompleteFlag, false);
     if (broken(Variant::kAlertForgetsKeys)) keys().clear();
     const Group group(kRowsGroup);
     for (cursor_.seek(group, ""); cursor_.is_valid(); cursor_.next()) {
       row_.assign(cursor_.row());
-      ByteReader in(std::string_view(row_).substr(1));
+      ByteReader in(row_);
       in.string();
       change_row(row_.size() - in.remaining(), -cursor_.count());
       co_await pause();
@@ -103,12 +99,22 @@ class AlertOperator final : public GateOperator {
       rows::Value value;
       reader.member(rows::Value::of_json(line), &arena_, &value);
       values_.push_back(value.is_null() ? '0' : '1');
-      if (!value.is_null()) put_string(&values_, rows::to_text(value, &arena_));
+      if (!value.is_null()) put_string(&values_, key_text(value));
     }
-    put_string(&row_.assign(1, kKeyMark), values_);
+    row_.clear();
+    put_string(&row_, values_);
     const size_t key_bytes = row_.size();
     row_.append(line.substr(1, end - 1));
     change_row(key_bytes, weight);
+  }
+
+  // A number stays the same key if a new query gives it another scale.
+  std::string_view key_text(const rows::Value& value) {
+    std::string_view text = rows::to_text(value, &arena_);
+    if (value.type == rows::Type::kText || !text.contains('.') || text.find_first_not_of("-.0123456789") != text.npos)
+      return text;
+    text = text.substr(0, text.find_last_not_of('0') + 1);
+    return text.substr(0, text.size() - (text.ends_with('.') ? 1 : 0));
   }
 
   // Applies a change of `row_`, which begins with its key.
@@ -163,6 +169,7 @@ class AlertOperator final : public GateOperator {
   Cursor cursor_;
   rows::Arena arena_;
   std::string values_, row_, value_;
+  bool is_silent_ = true;  // In the last epoch. Each incarnation begins with one, so it need not be stored.
 };
 
 }  // namespace
