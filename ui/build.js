@@ -20,9 +20,9 @@ function bundle(entry) {
 
 // The licenses of the bundled libraries require that their notices are distributed with them.
 function licenses() {
-  const notices = Object.entries(JSON.parse(read("package.json")).dependencies).map(
-    ([name, version]) => `======== ${name} ${version}\n\n${read("node_modules", name, "LICENSE")}`,
-  );
+  const notices = Object.entries(JSON.parse(read("package-lock.json")).packages)
+    .filter(([path, { dev }]) => path !== "" && !dev)
+    .map(([path, { version }]) => `======== ${path.split("node_modules/").pop()} ${version}\n\n${read(path, "LICENSE")}`);
   const ofManual = readFileSync(join(manual, "licenses.txt"), "utf8");
   return `The web page contains these libraries, from npm.\n\n${notices.join("\n")}\n${ofManual}`;
 }

@@ -7,12 +7,13 @@ import { ClusterView } from "./cluster/cluster_view";
 import { NodesDown } from "./cluster/nodes_down";
 import { Icon } from "./components/icon";
 import { Notice } from "./components/notice";
+import { Dashboards } from "./dashboards/dashboards";
 import { EditorView } from "./editor/editor_view";
 import { clock } from "./format";
 import { JobList } from "./job/job_list";
 import { JobView } from "./job/job_view";
 import { href, useSegments } from "./router";
-import { signOut, useSession } from "./session";
+import { signOut, useAsOwner, useSession } from "./session";
 import { ShortcutsDialog, useShortcuts } from "./shortcuts";
 import { toggleTheme } from "./theme";
 
@@ -21,7 +22,8 @@ const SECTIONS = { jobs: "Jobs", cluster: "Cluster", new: "New job" };
 const SINGLE_JOB = "j1";
 
 function TopBar({ section, onHelp }: { section: string; onHelp: () => void }) {
-  const { name, node, read_only, single_job } = useSession();
+  const { name, node, read_only, single_job, views_of } = useSession();
+  const asOwner = useAsOwner();
   // The API calls the node's own token "token", and a caller at its socket "user".
   const user = name === "token" || name === "user" ? "" : `${name} at `;
   const place = single_job ? "one process" : `${user}node ${node ?? ""}`;
@@ -31,7 +33,7 @@ function TopBar({ section, onHelp }: { section: string; onHelp: () => void }) {
         <img src="ui/icon.svg" width="24" height="24" alt="" />
         <span class="optional">RainStorm</span>
       </a>
-      {!single_job && (
+      {!single_job && !views_of && (
         <nav aria-label="Sections">
           {Object.entries(SECTIONS).map(([path, title]) => (
             <a key={path} href={href(path)} aria-current={path === section ? "page" : undefined}>
@@ -43,6 +45,11 @@ function TopBar({ section, onHelp }: { section: string; onHelp: () => void }) {
       <div class="tools">
         <span class="muted optional">{place} · times in UTC</span>
         {read_only && !single_job && <span class="badge">read-only</span>}
+        {read_only && asOwner && (
+          <button class="sign-in-button" onClick={() => asOwner()}>
+            Sign in to edit
+          </button>
+        )}
         <a class="help" href="manual/index.html" target="_blank" rel="noreferrer">
           Help
         </a>
@@ -52,7 +59,7 @@ function TopBar({ section, onHelp }: { section: string; onHelp: () => void }) {
         <button class="plain" aria-label="Dark or light" title="Dark or light" onClick={toggleTheme}>
           <Icon name="theme" />
         </button>
-        {!single_job && (
+        {!(single_job && read_only) && (
           <button class="plain" aria-label="Sign out" title="Sign out" onClick={signOut}>
             <Icon name="exit" />
           </button>
@@ -63,7 +70,7 @@ function TopBar({ section, onHelp }: { section: string; onHelp: () => void }) {
 }
 
 function ConnectionNotice() {
-  const { node, single_job } = useSession();
+  const { node, single_job, has_owner } = useSession();
   const { data } = usePoll<{ lostAt?: number }>("health", 2000, async (_, previous) => {
     const now = Date.now() / 1000;
     return (await isNodeResponding()) ? {} : { lostAt: previous?.lostAt ?? now };
@@ -72,7 +79,9 @@ function ConnectionNotice() {
   if (lostAt === undefined) return null;
   return (
     <div role="status" class="connection">
-      {single_job ? (
+      {has_owner ? (
+        <Notice tone="warning">The server has not responded since {clock(lostAt)}. The page resumes when it is back.</Notice>
+      ) : single_job ? (
         <Notice tone="info">The run has ended. The page shows its last state.</Notice>
       ) : (
         <Notice tone="error">
@@ -88,26 +97,28 @@ function ConnectionNotice() {
   );
 }
 
-function View({ section, id, tab }: { section: string; id?: string; tab?: string }) {
-  const { single_job } = useSession();
+function View({ section, id, tab, item }: { section: string; id?: string; tab?: string; item?: string }) {
+  const { single_job, views_of } = useSession();
   const [failure] = useErrorBoundary() as [unknown, unknown];
   if (failure) {
     const cause = failure instanceof Error ? failure.message : "unknown error";
     return <Notice tone="error">This view failed ({cause}). Reload the page, since the node may have been upgraded.</Notice>;
   }
-  if (single_job) return <JobView id={SINGLE_JOB} tab={tab} />;
+  if (views_of) return <Dashboards job={views_of} name={item} />;
+  if (single_job) return <JobView id={SINGLE_JOB} tab={tab} item={item} />;
   if (section === "cluster") return <ClusterView />;
   if (section === "new") return <EditorView />;
   return (
     <>
       <NodesDown />
-      {id === undefined ? <JobList /> : <JobView id={id} tab={tab} />}
+      {id === undefined ? <JobList /> : <JobView id={id} tab={tab} item={item} />}
     </>
   );
 }
 
 export function App() {
-  const [section = "jobs", id, tab] = useSegments();
+  const [section = "jobs", id, tab, item] = useSegments();
+  const { single_job } = useSession();
   const [showsHelp, setShowsHelp] = useState(false);
   const showHelp = useCallback(() => setShowsHelp(true), []);
   const main = useRef<HTMLElement>(null);
@@ -121,7 +132,7 @@ export function App() {
       <TopBar section={section} onHelp={showHelp} />
       <main ref={main} tabIndex={-1}>
         <ConnectionNotice />
-        <View key={`${section}/${id ?? ""}`} section={section} id={id} tab={tab} />
+        <View key={single_job ? "" : `${section}/${id ?? ""}`} section={section} id={id} tab={tab} item={item} />
       </main>
       {showsHelp && <ShortcutsDialog onClose={() => setShowsHelp(false)} />}
     </>

@@ -3,6 +3,7 @@
 export const UNKNOWN = "–";
 
 const GROUPED = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
+const TWO_DECIMALS = new Intl.NumberFormat("en-US", { maximumFractionDigits: 2 });
 const THREE_DIGITS = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 3 });
 
 function scaled(value: number, units: string[]): string {
@@ -16,6 +17,15 @@ export const compact = (value: number) => scaled(value, ["", "k", "M", "G", "T"]
 export const rate = (value: number) => `${compact(value < 10 ? Math.round(value * 10) / 10 : Math.round(value))}/s`;
 export const bytes = (value: number) => scaled(Math.round(value), [" B", " kB", " MB", " GB", " TB", " PB"]);
 export const percent = (fraction: number) => `${Math.round(fraction * 100)}%`;
+
+/** A value of a user's result, with two decimals, or with three digits if it is below 1. */
+export const figure = (value: number) => (Math.abs(value) < 1 ? THREE_DIGITS : TWO_DECIMALS).format(value);
+
+/** Like `figure`, but a whole number keeps all its digits, and a text that is no number stays as it is. */
+export function exactFigure(text: string): string {
+  if (/^-?\d+$/.test(text)) return GROUPED.format(BigInt(text));
+  return Number.isFinite(Number(text)) ? figure(Number(text)) : text;
+}
 
 export function plural(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;

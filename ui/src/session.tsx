@@ -2,12 +2,20 @@
 import { type ComponentChildren, createContext } from "preact";
 import { useContext, useEffect, useState } from "preact/hooks";
 
-import { ApiError, asApiError, get, post, route, token, tokenEvents } from "./api/client";
+import { ApiError, asApiError, call, get, post, route, token, tokenEvents } from "./api/client";
 import type { Identity } from "./api/cluster";
+import { Confirm } from "./components/dialog";
 import { ErrorNotice } from "./components/notice";
 
 const SessionContext = createContext<Identity>({ name: "", read_only: true });
 export const useSession = () => useContext(SessionContext);
+
+/** Runs an action that needs the owner's login, after asking for the password if the session is read-only. */
+type AsOwner = (action?: () => void) => void;
+
+const OwnerContext = createContext<AsOwner | undefined>(undefined);
+/** Returns nothing if this session cannot become the owner's. */
+export const useAsOwner = () => useContext(OwnerContext);
 
 const LOGIN_PREFIX = "#login=";
 const REJECTED = new ApiError(401, { detail: "The node does not accept the token. It is wrong, was revoked or has expired." });
@@ -53,11 +61,68 @@ async function signIn(): Promise<SignInState> {
   }
 }
 
+/** People paste the whole URL that the server printed as readily as the password in it. */
+const secretIn = (typed: string) => /postgres(?:ql)?:\/\/[^:@/]*:([^@]+)@/.exec(typed)?.[1] ?? typed.trim();
+
+function SecretField({ label, value, onChange }: { label: string; value: string; onChange: (value: string) => void }) {
+  return (
+    <label class="field">
+      {label}
+      <input
+        type="password"
+        required
+        autofocus
+        autocomplete="off"
+        pattern="\s*[!-~]+\s*"
+        value={value}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
+    </label>
+  );
+}
+
+function OwnerDialog({ onSignedIn, onClose }: { onSignedIn: (identity: Identity) => void; onClose: () => void }) {
+  const [typed, setTyped] = useState("");
+  // A wrong password must not cost the session its read-only token.
+  const check = async () => {
+    const secret = secretIn(typed);
+    const identity = await call<Identity>(route`/whoami`, { secret }).catch((error: unknown) => {
+      throw asApiError(error).status === 401 ? new ApiError(401, { detail: "This is not the owner's password." }) : error;
+    });
+    if (identity.read_only) throw new ApiError(403, { detail: "This password can only read. Use the one in the URL." });
+    token.set(secret);
+    onSignedIn(identity);
+  };
+  return (
+    <Confirm title="Sign in to edit" action="Sign in" onConfirm={check} onClose={onClose}>
+      <p>
+        The link of this page can only read. Paste the <code>postgresql://</code> URL that the server printed at its start, or the password in it.
+      </p>
+      <SecretField label="URL or password" value={typed} onChange={setTyped} />
+    </Confirm>
+  );
+}
+
+function SignedIn({ identity, onOwner, children }: { identity: Identity; onOwner: (owner: Identity) => void; children: ComponentChildren }) {
+  const [waiting, setWaiting] = useState<{ action?: () => void }>();
+  const asOwner: AsOwner = (action) => (identity.read_only ? setWaiting({ action }) : action?.());
+  const resume = (owner: Identity) => {
+    onOwner(owner);
+    waiting?.action?.();
+  };
+  return (
+    <SessionContext.Provider value={identity}>
+      <OwnerContext.Provider value={!identity.read_only || identity.has_owner ? asOwner : undefined}>{children}</OwnerContext.Provider>
+      {waiting && <OwnerDialog onSignedIn={resume} onClose={() => setWaiting(undefined)} />}
+    </SessionContext.Provider>
+  );
+}
+
 function SignInForm({ error, onToken }: { error?: ApiError; onToken: (secret: string) => void }) {
   const [secret, setSecret] = useState("");
   const submit = (event: Event) => {
     event.preventDefault();
-    onToken(secret.trim());
+    onToken(secretIn(secret));
   };
   return (
     <main class="sign-in">
@@ -65,21 +130,11 @@ function SignInForm({ error, onToken }: { error?: ApiError; onToken: (secret: st
         <img src="ui/icon.svg" width="40" height="40" alt="" />
         <h1>Sign in to RainStorm</h1>
         <p class="muted">
-          Run <code>rainstorm ui</code> in a terminal, or paste a token from <code>rainstorm token create</code>.
+          Run <code>rainstorm ui</code> in a terminal, or paste a token from <code>rainstorm token create</code>. For the page
+          of <code>rainstorm sql --ui</code>, paste one of the passwords that it printed.
         </p>
         <ErrorNotice error={error} />
-        <label class="field">
-          Token
-          <input
-            type="password"
-            required
-            autofocus
-            autocomplete="off"
-            pattern="\s*[!-~]+\s*"
-            value={secret}
-            onInput={(event) => setSecret(event.currentTarget.value)}
-          />
-        </label>
+        <SecretField label="Token or password" value={secret} onChange={setSecret} />
         <button class="primary">Sign in</button>
       </form>
     </main>
@@ -114,7 +169,13 @@ export function Session({ children }: { children: ComponentChildren }) {
   }, [isAway, isRejected, wasIn]);
 
   if (!state) return null;
-  if (state.identity) return <SessionContext.Provider value={state.identity}>{children}</SessionContext.Provider>;
+  if (state.identity) {
+    return (
+      <SignedIn identity={state.identity} onOwner={(identity) => setState({ identity })}>
+        {children}
+      </SignedIn>
+    );
+  }
   const tryToken = (secret: string) => {
     token.set(secret);
     void signIn().then(setState);

@@ -12,7 +12,7 @@ const SHORTCUTS: [keys: string, meaning: string][] = [
   ["1–7", "The tabs of a job"],
   ["/", "Filter the list"],
   ["t", "Dark or light"],
-  ["Ctrl ↵", "Preview the job in the editor"],
+  ["Ctrl ↵", "Preview or run the text of an editor"],
   ["Ctrl Space", "Complete a column in the editor"],
   ["Esc", "Close a dialog, or leave a text field"],
   ["?", "This list"],

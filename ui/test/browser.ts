@@ -48,6 +48,12 @@ export function see(scope: Page | Locator, text: string | RegExp): Promise<void>
   return scope.getByText(text).filter({ visible: true }).first().waitFor();
 }
 
+export const MARKUP = "<img src=x onerror=alert(1)><b>bold</b>";
+
+export async function assertNoMarkup(page: Page): Promise<void> {
+  assert.equal(await page.locator("main img, main b:text-is('bold')").count(), 0, "text from a user became HTML");
+}
+
 export const button = (scope: Page | Locator, name: string) => scope.getByRole("button", { name, exact: true });
 export const chart = (page: Page, name: string) => page.getByRole("figure", { name });
 export const rows = (page: Page, table: string) => page.getByRole("table", { name: table, exact: true }).locator("tbody tr");

@@ -9,6 +9,7 @@ import { chart, see, visit } from "./browser";
 import { completesColumnsAndPreviewsAnAggregate } from "./editing";
 import { readsAndSearchesTheManual } from "./manual";
 import { type Scene, withScene } from "./scene";
+import * as serving from "./serving";
 import * as watching from "./watching";
 
 // The steps run in this order, on one cluster.
@@ -27,23 +28,25 @@ const STEPS = [
   acting.writesPreviewsAndSubmitsSql,
   completesColumnsAndPreviewsAnAggregate,
   watching.showsTheCurrentRowsOfAChangingResult,
-  watching.queriesTheViewsOfAJob,
+  serving.servesViewsAndADashboardOnTheCluster,
   acting.checksColumnsAndExplainsACrash,
   watching.staysResponsiveWithAThousandTasks,
   watching.showsAKilledNode,
   watching.reportsTheLossOfItsOwnNode,
   watching.showsARunInOneProcess,
+  serving.chartsAQueryAndSurvivesAKill,
+  serving.showsAndChangesThirtyViews,
 ];
 
 const { values: options } = parseArgs({
-  options: { binary: { type: "string" }, screenshots: { type: "string" }, readme: { type: "boolean" } },
+  options: { binary: { type: "string" }, screenshots: { type: "string" }, readme: { type: "boolean" }, only: { type: "string" } },
 });
 
 async function test(scene: Scene): Promise<void> {
   const shoot = async (name: string, page = scene.page) => {
     if (options.screenshots) await page.screenshot({ path: join(options.screenshots, `${name}.png`), fullPage: true });
   };
-  for (const step of STEPS) {
+  for (const step of STEPS.filter(({ name }) => new RegExp(options.only ?? "").test(name))) {
     const start = Date.now();
     try {
       await step({ ...scene, shoot });

@@ -1,4 +1,6 @@
 // Tests of the page's pure functions.
+import "./chart_units";
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 

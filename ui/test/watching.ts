@@ -8,16 +8,11 @@ import { join } from "node:path";
 import type { Page } from "playwright-core";
 
 import type { Task } from "../src/api/jobs";
-import { button, chart, openPage, rows, see, visit } from "./browser";
+import { assertNoMarkup, button, chart, MARKUP, openPage, rows, see, visit } from "./browser";
 import { eventually, logLine } from "./cluster";
 import type { Context } from "./scene";
 
-const MARKUP = "<img src=x onerror=alert(1)><b>bold</b>";
 const SOME_RATE = /^[1-9][\d.]*k? rows\/s/;
-
-async function assertNoMarkup(page: Page): Promise<void> {
-  assert.equal(await page.locator("main img, main b:text-is('bold')").count(), 0, "text from a user became HTML");
-}
 
 function printedLink(run: ChildProcessWithoutNullStreams): Promise<string> {
   let printed = "";
@@ -38,34 +33,6 @@ export async function showsTheGraphAndTheHistory({ page, traffic, shoot }: Conte
   await page.getByRole("button", { name: /^Stage 0/ }).click();
   await see(rows(page, "Sample"), /path="\/search"/);
   await shoot("overview");
-}
-
-export async function queriesTheViewsOfAJob({ page, cluster, faults, shoot }: Context) {
-  const script = `CREATE MATERIALIZED VIEW squares AS SELECT range AS n, range * range AS square, '${MARKUP}' AS note FROM range(5)`;
-  await cluster.run("submit", "--detach", "--serve", "--name", "served", script);
-  await eventually(() => cluster.run("sql", "--job", "served", "FROM squares"));
-  await visit(page, "jobs/served/views");
-  await see(rows(page, "Rows of the query"), MARKUP);
-  await assertNoMarkup(page);
-  await shoot("views");
-  await page.getByLabel("Query on the views").fill("SELECT sum(square) + 4000 AS total FROM squares");
-  await button(page, "Run").click();
-  await see(rows(page, "Rows of the query"), /4,?030/);
-  await cluster.run("stop", "served");
-
-  await cluster.run("submit", "--detach", "--serve", "--name", "growing", "");
-  await eventually(() => cluster.run("sql", "--job", "growing", "SHOW TABLES"));
-  await visit(page, "jobs/growing/views");
-  await button(page, "Change").click();
-  await page.getByLabel("CREATE and DROP statements").fill("CREATE MATERIALIZED VIEW answer AS SELECT 417 AS n");
-  await button(page, "Show plan").click();
-  await see(page.getByRole("dialog"), "add the view answer");
-  await shoot("change-views");
-  await button(page, "Update job").click();
-  await see(rows(page, "Rows of the query"), "417");
-  assert.deepEqual(faults, []);
-  await visit(page, "jobs");
-  await cluster.run("stop", "growing");
 }
 
 export async function showsRowsAsText({ page, traffic, shoot }: Context) {

@@ -50,20 +50,25 @@ async function problemOf(response: Response): Promise<Problem> {
 }
 
 interface Request {
+  method?: "PUT" | "DELETE";
   body?: object;
   signal?: AbortSignal;
+  /** The response may take minutes. */
+  isSlow?: boolean;
+  /** Replaces the token of the session. */
+  secret?: string;
 }
 
-async function send<T>(path: string, { body, signal }: Request, read: (response: Response) => Promise<T>): Promise<T> {
+async function send<T>(path: string, request: Request, read: (response: Response) => Promise<T>): Promise<T> {
+  const { method, body, signal, isSlow, secret = token.get() } = request;
   const controller = new AbortController();
   const abort = () => controller.abort();
-  const timer = setTimeout(abort, TIMEOUT_MS);
+  const timer = isSlow ? undefined : setTimeout(abort, TIMEOUT_MS);
   signal?.addEventListener("abort", abort);
-  const secret = token.get();
   try {
     signal?.throwIfAborted();
     const response = await fetch(path, {
-      method: body ? "POST" : "GET",
+      method: method ?? (body ? "POST" : "GET"),
       headers: { ...(secret && { Authorization: `Bearer ${secret}` }), ...(body && { "Content-Type": "application/json" }) },
       body: body && JSON.stringify(body),
       cache: "no-store",
@@ -81,13 +86,13 @@ async function send<T>(path: string, { body, signal }: Request, read: (response:
   }
 }
 
-export function get<T>(path: string, signal?: AbortSignal): Promise<T> {
-  return send(path, { signal }, (response) => response.json() as Promise<T>);
+export function call<T>(path: string, request: Request): Promise<T> {
+  return send(path, request, (response) => response.json() as Promise<T>);
 }
 
-export function post<T>(path: string, body: object, signal?: AbortSignal): Promise<T> {
-  return send(path, { body, signal }, (response) => response.json() as Promise<T>);
-}
+export const get = <T>(path: string, signal?: AbortSignal) => call<T>(path, { signal });
+export const post = <T>(path: string, body: object, signal?: AbortSignal) => call<T>(path, { body, signal });
+export const postForFile = (path: string, body: object) => send(path, { body, isSlow: true }, (response) => response.blob());
 
 /** True if the node responds promptly. Other requests may take long because they wait for other nodes. */
 export function isNodeResponding(): Promise<boolean> {

@@ -6,7 +6,11 @@ export interface Identity {
   read_only: boolean;
   node?: string;
   append_to?: string;
+  /** The token can only read the views and dashboards of this job. */
+  views_of?: string;
   single_job?: boolean;
+  /** The single job has a password with which its owner can sign in. */
+  has_owner?: boolean;
 }
 
 export interface ClusterNode {

@@ -162,6 +162,8 @@ export function hasEnded(job: Job): boolean {
   return job.state === "FINISHED" || job.state === "FAILED" || job.state === "CANCELED";
 }
 
+export const servesViews = (job: Job) => job.sink === "view" || /> view:/.test(job.text);
+
 export function jobTitle(job: Job): string {
   return job.name ?? job.job;
 }

@@ -14,8 +14,9 @@ type Load<T> = (signal: AbortSignal, previous: T | undefined) => Promise<T>;
 /**
  * Calls `load` now, and again `intervalMs` after each response, so that a slow node never has a queue of requests.
  * A new `key` discards the data. Without an interval, polling pauses once it has data. Hidden tabs do not poll.
+ * A new `version` keeps the data, and loads at once.
  */
-export function usePoll<T>(key: string, intervalMs: number | undefined, load: Load<T>): Polled<T> {
+export function usePoll<T>(key: string, intervalMs: number | undefined, load: Load<T>, version = 0): Polled<T> {
   const [state, setState] = useState<Polled<T> & { key: string }>({ key });
   const current = state.key === key ? state : {};
   const latest = useRef<{ load: Load<T>; data?: T }>({ load });
@@ -50,7 +51,7 @@ export function usePoll<T>(key: string, intervalMs: number | undefined, load: Lo
       controller.abort();
       clearTimeout(timer);
     };
-  }, [key, intervalMs]);
+  }, [key, intervalMs, version]);
 
   return current;
 }

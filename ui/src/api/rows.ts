@@ -88,6 +88,7 @@ export interface DraftCheck {
   partial?: boolean;
   /** The query cannot be submitted as it is, and a warning says why. */
   preview_only?: boolean;
+  serves_views?: boolean;
   sources?: DraftSource[];
   endless?: boolean;
   columns?: string[];

@@ -21,8 +21,11 @@ export interface PlotProps {
   time: number[];
   series: Series[];
   format: (value: number) => string;
-  /** "steps" is for whole numbers, "time" for values that are times, and "points" marks each value. */
-  kind?: "line" | "steps" | "time" | "points";
+  /**
+   * "steps" is for whole numbers, "time" for values that are times, and "points" marks each value. "values" and "bars"
+   * are for the rows of a query, whose series need not have the same times.
+   */
+  kind?: "line" | "steps" | "time" | "points" | "values" | "bars";
   marks?: Mark[];
   /** The axis reaches at least this value, so that a series of zeros has a sensible scale. */
   leastTop?: number;
@@ -80,20 +83,31 @@ function drawMarks(plot: uPlot, marks: Mark[]): void {
   ctx.restore();
 }
 
+function seriesOptions({ series, kind }: PlotProps, i: number): uPlot.Series {
+  const color = cssColor(`--series-${i % SERIES_COLORS}`);
+  if (kind === "bars") return { fill: color, width: 0, paths: uPlot.paths.bars?.({ size: [0.75, 48] }), points: { show: false } };
+  const isFilled = kind === "values" ? series.length === 1 : i === 0 && kind !== "time" && kind !== "points";
+  return {
+    stroke: color,
+    fill: isFilled ? `${color}1c` : undefined,
+    width: kind === "values" ? 2 : 1.5,
+    spanGaps: kind === "values",
+    paths: kind === "steps" ? uPlot.paths.stepped?.({ align: 1 }) : undefined,
+    points: kind === "points" ? { size: 5, fill: color, space: 6 } : { show: false, size: 4, fill: color, filter: isolatedPoints },
+  };
+}
+
+function timeRange({ kind, time }: PlotProps, min: number, max: number): [number, number] {
+  // The first and the last bar need room for their outer halves.
+  const margin = kind === "bars" ? (max - min) / Math.max(time.length - 1, 1) / 2 || 1 : 0;
+  return [Math.min(min - margin, max - (kind === "points" || kind === "values" || kind === "bars" ? 1 : 30)), max + margin];
+}
+
 /** `props` returns the latest properties, since the plot outlives the render that created it. */
 function plotOptions(props: () => PlotProps, width: number, onCursor: (index?: number) => void): uPlot.Options {
   const { series, kind, height = 116 } = props();
   const axis = { stroke: cssColor("--muted"), font: FONT, ticks: { show: false }, gap: 6 };
-  const lines = series.map((_, i): uPlot.Series => {
-    const color = cssColor(`--series-${i % SERIES_COLORS}`);
-    return {
-      stroke: color,
-      fill: i === 0 && kind !== "time" && kind !== "points" ? `${color}1c` : undefined,
-      width: 1.5,
-      paths: kind === "steps" ? uPlot.paths.stepped?.({ align: 1 }) : undefined,
-      points: kind === "points" ? { size: 5, fill: color, space: 6 } : { show: false, size: 4, fill: color, filter: isolatedPoints },
-    };
-  });
+  const lines = series.map((_, i) => seriesOptions(props(), i));
   return {
     width,
     height,
@@ -101,7 +115,7 @@ function plotOptions(props: () => PlotProps, width: number, onCursor: (index?: n
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { size: 6 }, sync: { key: kind === "points" ? "rows" : "history" } },
     scales: {
-      x: { time: false, range: (_, min, max) => [Math.min(min, max - (kind === "points" ? 1 : 30)), max] },
+      x: { time: false, range: (_, min, max) => timeRange(props(), min, max) },
       y: { range: (_, min, max) => valueRange(props(), min, max) },
     },
     axes: [
@@ -126,7 +140,7 @@ function plotOptions(props: () => PlotProps, width: number, onCursor: (index?: n
 
 const plotData = ({ time, series }: PlotProps): uPlot.AlignedData => [time, ...series.map(({ values }) => values)];
 
-function Plot(props: PlotProps & { onCursor: (index?: number) => void }) {
+export function Plot(props: PlotProps & { onCursor: (index?: number) => void }) {
   const element = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   const latest = useRef(props);
@@ -152,6 +166,26 @@ function Plot(props: PlotProps & { onCursor: (index?: number) => void }) {
   return <div class="plot" ref={element} style={{ height: `${props.height ?? 116}px` }} />;
 }
 
+export const Swatch = ({ series }: { series: number }) => <i style={{ background: `var(--series-${series % SERIES_COLORS})` }} />;
+
+/** The value of each series at `index`. */
+export function Legend({ series, index, format, isDense }: Pick<PlotProps, "series" | "format"> & { index: number; isDense: boolean }) {
+  return (
+    <div class={isDense ? "legend keys" : "legend"}>
+      {series.map(({ label, values }, i) => {
+        const value = values[index] ?? null;
+        return (
+          <span key={i} title={label}>
+            {series.length > 1 && <Swatch series={i} />}
+            <b>{value === null ? UNKNOWN : format(value)}</b>
+            <span class="muted">{label}</span>
+          </span>
+        );
+      })}
+    </div>
+  );
+}
+
 interface ChartProps extends PlotProps {
   title: string;
   note?: string;
@@ -173,18 +207,7 @@ export function Chart({ title, note, tools, empty = "No data yet", ...plot }: Ch
         <span class="muted">{cursor !== undefined && time !== undefined ? `${dateTime(time)} UTC` : note}</span>
         {tools}
       </figcaption>
-      <div class={plot.kind === "points" ? "legend keys" : "legend"}>
-        {plot.series.map(({ label, values }, i) => {
-          const value = values[index] ?? null;
-          return (
-            <span key={i} title={label}>
-              {plot.series.length > 1 && <i style={{ background: `var(--series-${i % SERIES_COLORS})` }} />}
-              <b>{value === null ? UNKNOWN : plot.format(value)}</b>
-              <span class="muted">{label}</span>
-            </span>
-          );
-        })}
-      </div>
+      <Legend series={plot.series} index={index} format={plot.format} isDense={plot.kind === "points"} />
       {hasData ? <Plot {...plot} onCursor={setCursor} /> : <div class="empty plot">{empty}</div>}
     </figure>
   );

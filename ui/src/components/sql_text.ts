@@ -6,13 +6,13 @@ export interface SqlToken {
 }
 
 const TOKEN = /\s+|--[^\n]*|\/\*.*?(?:\*\/|$)|'[^']*'|"[^"]*"|\|\||[\p{L}\p{N}_.]+|./gsu;
-const FIRST_WORD = /^(select|with|from|values|create|copy|set|explain|describe|summarize|pivot|unpivot)$/i;
+const FIRST_WORD = /^(select|with|from|values|create|drop|alter|copy|set|explain|describe|summarize|pivot|unpivot)$/i;
 const KEYWORDS = new Set(
   (
-    "all and anti as asc asof between by case copy create cross desc describe distinct else end except exists explain false " +
-    "fetch from full group having ilike in inner intersect interval into is join lateral left like limit natural not null " +
-    "offset on or order outer over partition qualify right select semi set table then to true union using values view when " +
-    "where window with"
+    "all alter and anti as asc asof between by case copy create cross desc describe distinct drop else end except exists explain false " +
+    "fetch from full group having ilike in inner intersect interval into is join lateral left like limit materialized natural not null " +
+    "offset on or order outer over partition qualify replace right select semi set table then to true union using values " +
+    "view when where window with"
   ).split(" "),
 );
 

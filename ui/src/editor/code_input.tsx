@@ -8,6 +8,8 @@ import { COLUMN_LIST_ID, ColumnList, optionId, useCompletion } from "./column_li
 import type { Range } from "./draft";
 
 interface CodeInputProps {
+  label: string;
+  placeholder: string;
   text: string;
   underlined: Range[];
   describedBy: string;
@@ -17,7 +19,7 @@ interface CodeInputProps {
   onChange: (text: string) => void;
 }
 
-export function CodeInput({ text, underlined, describedBy, sources, inputRef, onChange }: CodeInputProps) {
+export function CodeInput({ label, placeholder, text, underlined, describedBy, sources, inputRef, onChange }: CodeInputProps) {
   const { completion, selected, open, close, accept, onKeyDown } = useCompletion(inputRef, text, sources);
   return (
     <div class="code-input">
@@ -34,7 +36,7 @@ export function CodeInput({ text, underlined, describedBy, sources, inputRef, on
       </pre>
       <textarea
         ref={inputRef}
-        aria-label="Text of the job"
+        aria-label={label}
         aria-describedby={describedBy}
         aria-invalid={underlined.length > 0}
         aria-autocomplete="list"
@@ -42,7 +44,7 @@ export function CodeInput({ text, underlined, describedBy, sources, inputRef, on
         aria-keyshortcuts="Control+Space"
         aria-controls={completion && COLUMN_LIST_ID}
         aria-activedescendant={selected === undefined ? undefined : optionId(selected)}
-        placeholder={"SOURCE | STAGE | … > SINK\nor SELECT … FROM 'SOURCE'"}
+        placeholder={placeholder}
         spellcheck={false}
         autocapitalize="off"
         autocomplete="off"

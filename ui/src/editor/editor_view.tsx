@@ -19,6 +19,11 @@ import { SubmitDialog } from "./submit";
 
 const CHECK_DELAY_MS = 400;
 const RETRY_DELAY_MS = 1000;
+const LABELS = {
+  label: "Text of the job",
+  placeholder: "SOURCE | STAGE | … > SINK\nor SELECT … FROM 'SOURCE'\nor CREATE MATERIALIZED VIEW name AS SELECT …",
+  describedBy: "findings",
+};
 
 /** A response, with the text that it is about. */
 type Answer<T> = Polled<T> & { text: string };
@@ -70,7 +75,8 @@ function usePreview(): [Answer<DraftPreview> | undefined, (text: string, sample:
 }
 
 function Findings({ check }: { check: Answer<DraftCheck> }) {
-  const { errors = [], warnings, columns = [], endless, partial, preview_only } = check.data ?? {};
+  const { errors = [], warnings, columns = [], endless, partial, preview_only, serves_views } = check.data ?? {};
+  const course = serves_views ? "serves its views until it is stopped" : endless ? "runs until it is stopped" : "ends with its input";
   return (
     <>
       <ErrorNotice error={check.error} />
@@ -81,7 +87,7 @@ function Findings({ check }: { check: Answer<DraftCheck> }) {
       {check.data && errors.length === 0 && !partial && (
         <p class="valid" role="status">
           <Icon name="ok" />{" "}
-          {preview_only ? "The query is valid for a preview." : `The job is valid, and ${endless ? "runs until it is stopped" : "ends with its input"}.`}
+          {preview_only ? "The query is valid for a preview." : `The job is valid, and ${course}.`}
           {columns.length > 0 && (
             <span class="muted">
               {" "}
@@ -145,7 +151,7 @@ export function EditorView() {
       <div class="editor-layout">
         <div class="column">
           <div class="card editor" onKeyDown={previewOnKey}>
-            <CodeInput text={text} underlined={underlined} describedBy="findings" sources={sources} inputRef={input} onChange={setText} />
+            <CodeInput {...LABELS} text={text} underlined={underlined} sources={sources} inputRef={input} onChange={setText} />
             <div id="findings" class={check?.text === text ? "" : "outdated"}>
               {check && <Findings check={check} />}
             </div>

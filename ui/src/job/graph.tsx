@@ -1,10 +1,12 @@
-// The stages of a job in the order of the data. CSS lays them out from left to right, or downwards in a narrow window:
-// the box at position p is in track 2p + 1 of a grid, and the edge to its neighbour in track 2p + 2.
+// The stages of a job, and the edges between their tasks.
 import type { Edge, JobMetrics, Stage } from "../api/jobs";
+import { type Arrow, type Box, Diagram } from "../components/diagram";
 import { asTyped, JobText, steps } from "../components/job_text";
 import { bytes, count, percent, plural, rate } from "../format";
 
 const ROUTING_NAMES: Record<Edge["routing"], string> = { one: "", hash: "by key", rotate: "in turn", spread: "spread" };
+// The compiler of SQL names its branches, and these names mean nothing to the author of the script.
+const COMPILED_BRANCH = /^\[sql_\d+\] /;
 const SHOWN_STEPS = 5;
 // The busiest task is named if it is this much busier than the average one.
 const NOTABLE_SKEW = 0.2;
@@ -21,30 +23,15 @@ function stepsOf(stage: Stage): string[] {
   return [...stage.source.split(/, (?=[a-z0-9]+:)/), ...(stage.operator === "read" ? [] : steps(stage.operator))];
 }
 
-interface ArrowProps {
-  from: number;
-  to: number;
-  /** 0 for the direct line between neighbours. Other edges pass the boxes in lanes of their own. */
-  lane: number;
-  tuplesPerSecond: number;
-  bytesPerSecond: number;
-  routing: string;
-  isLive: boolean;
-}
-
-function Arrow({ from, to, lane, tuplesPerSecond, bytesPerSecond, routing, isLive }: ArrowProps) {
-  const tracks = lane === 0 ? `${2 * from + 2}` : `${2 * from + 1} / ${2 * to + 2}`;
-  const classes = ["edge", lane === 0 ? "direct" : "detour", isLive && tuplesPerSecond > 0 ? "flowing" : ""];
-  return (
-    <div class={classes.join(" ")} style={{ "--along": tracks, "--across": String(lane + 1) }}>
-      <b>{isLive && rate(tuplesPerSecond).replace("/", " rows/")}</b>
-      <span class="line" />
-      <span class="muted">
-        {isLive && <span>{bytes(bytesPerSecond)}/s</span>}
-        {routing && <span>{routing}</span>}
-      </span>
-    </div>
+function arrowOf(from: number, to: number | string, rows: number, bytesPerSecond: number, routing: string, isLive: boolean): Arrow {
+  const label = (isLive || routing) && (
+    <>
+      {isLive && <b>{rate(rows).replace("/", " rows/")}</b>}
+      {isLive && <span class="muted">{bytes(bytesPerSecond)}/s</span>}
+      {routing && <span class="muted">{routing}</span>}
+    </>
   );
+  return { from: String(from), to: String(to), label, isFlowing: isLive && rows > 0 };
 }
 
 function StageLoad({ stage }: { stage: Stage }) {
@@ -68,20 +55,18 @@ function StageLoad({ stage }: { stage: Stage }) {
 
 interface StageBoxProps {
   stage: Stage;
-  position: number;
   flag?: "Bottleneck" | "Failing";
   isSelected: boolean;
   isLive: boolean;
   onSelect: () => void;
 }
 
-function StageBox({ stage, position, flag, isSelected, isLive, onSelect }: StageBoxProps) {
-  const all = stepsOf(stage);
+function StageBox({ stage, flag, isSelected, isLive, onSelect }: StageBoxProps) {
+  const all = stepsOf(stage).map((step) => step.replace(COMPILED_BRANCH, ""));
   const shown = all.length > SHOWN_STEPS ? all.slice(0, SHOWN_STEPS - 1) : all;
   return (
     <button
       class={`stage ${flag?.toLowerCase() ?? ""}`}
-      style={{ "--along": String(2 * position + 1) }}
       aria-expanded={isSelected}
       title={asTyped(stage.operator)}
       onClick={onSelect}
@@ -104,27 +89,17 @@ function StageBox({ stage, position, flag, isSelected, isLive, onSelect }: Stage
   );
 }
 
-function arrowsOf({ edges, rate_out }: JobMetrics, stages: Stage[], isLive: boolean): ArrowProps[] {
-  const position = (number: number) => stages.findIndex((stage) => stage.stage === number);
-  const arrows: ArrowProps[] = [];
-  let lanes = 0;
-  for (const edge of edges) {
-    const [from, to] = [position(edge.from), position(edge.to)];
-    if (edge.quarantine || from < 0 || to < 0) continue;
-    const isDirect = to === from + 1 && !arrows.some((other) => other.from === from && other.lane === 0);
-    // Both inputs of a join may come from the same tasks.
-    const parallel = edges.filter((other) => other.from === edge.from && other.to === edge.to);
-    const isJoin = /^(join|(LEFT |CROSS )?JOIN) /.test(stages[to]?.operator ?? "");
-    const side = isJoin && parallel.length === 2 ? (parallel[0] === edge ? "left input" : "right input") : "";
-    const flow = { tuplesPerSecond: edge.rate, bytesPerSecond: edge.byte_rate, routing: side || ROUTING_NAMES[edge.routing] };
-    arrows.push({ from, to, lane: isDirect ? 0 : ++lanes, ...flow, isLive });
-  }
-  const last = stages.at(-1);
-  if (last?.output && !isSink(last)) {
-    const flow = { tuplesPerSecond: rate_out, bytesPerSecond: last.byte_rate_out, routing: "" };
-    arrows.push({ from: stages.length - 1, to: stages.length, lane: 0, ...flow, isLive });
-  }
-  return arrows;
+function arrowsOf({ edges }: JobMetrics, stages: Stage[], isLive: boolean): Arrow[] {
+  const find = (number: number) => stages.find((stage) => stage.stage === number);
+  return edges
+    .filter((edge) => !edge.quarantine && find(edge.from) && find(edge.to))
+    .map((edge) => {
+      // Both inputs of a join may come from the same tasks.
+      const parallel = edges.filter((other) => other.from === edge.from && other.to === edge.to);
+      const isJoin = /^(join|(LEFT |CROSS )?JOIN) /.test(find(edge.to)?.operator ?? "");
+      const side = isJoin && parallel.length === 2 ? (parallel[0] === edge ? "left input" : "right input") : "";
+      return arrowOf(edge.from, edge.to, edge.rate, edge.byte_rate, side || ROUTING_NAMES[edge.routing], isLive);
+    });
 }
 
 /** Any stage may send rows to this one, so it is not drawn among the others. It has a number and a task like them. */
@@ -151,31 +126,25 @@ export function Graph({ metrics, isLive, selected, onSelect }: GraphProps) {
   const stages = metrics.stages.filter((stage) => stage.role !== "quarantine");
   const { why } = metrics.job;
   const flag = why?.cause === "retries" || why?.cause === "failed" ? "Failing" : why?.bottleneck ? "Bottleneck" : undefined;
-  const last = stages.at(-1);
-  const output = last && !isSink(last) ? last.output : undefined;
   const arrows = arrowsOf(metrics, stages, isLive);
-  return (
-    <div class="graph" role="group" aria-label="Stages" style={{ "--edges": String(Math.max(stages.length - (output ? 0 : 1), 1)) }}>
-      {stages.flatMap((stage, position) => [
-        <StageBox
-          key={stage.stage}
-          stage={stage}
-          position={position}
-          flag={why?.stage === stage.stage ? flag : undefined}
-          isSelected={selected === stage.stage}
-          isLive={isLive}
-          onSelect={() => onSelect(selected === stage.stage ? undefined : stage.stage)}
-        />,
-        ...arrows.filter(({ from }) => from === position).map((arrow, i) => <Arrow key={`${stage.stage}.${i}`} {...arrow} />),
-      ])}
-      {output && (
-        <div class="output" style={{ "--along": String(2 * stages.length + 1) }}>
-          <b>Output</b>
-          <code>
-            <JobText text={output} />
-          </code>
-        </div>
-      )}
-    </div>
-  );
+  const boxes = stages.map((stage): Box => {
+    const isSelected = selected === stage.stage;
+    const select = () => onSelect(isSelected ? undefined : stage.stage);
+    const own = why?.stage === stage.stage ? flag : undefined;
+    return { id: String(stage.stage), content: <StageBox stage={stage} flag={own} isSelected={isSelected} isLive={isLive} onSelect={select} /> };
+  });
+  const last = stages.at(-1);
+  if (last?.output && !isSink(last)) {
+    const content = (
+      <div class="output">
+        <b>Output</b>
+        <code>
+          <JobText text={last.output} />
+        </code>
+      </div>
+    );
+    boxes.push({ id: "output", content });
+    arrows.push(arrowOf(last.stage, "output", metrics.rate_out, last.byte_rate_out, "", isLive));
+  }
+  return <Diagram label="Stages" boxes={boxes} arrows={arrows} />;
 }

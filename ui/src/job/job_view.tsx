@@ -3,28 +3,31 @@ import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 
 import { get, route } from "../api/client";
-import { hasEnded, type Job, type JobMetrics, jobTitle } from "../api/jobs";
-import { usePoll } from "../api/poll";
+import { hasEnded, type Job, type JobMetrics, jobTitle, servesViews } from "../api/jobs";
+import { type Polled, usePoll } from "../api/poll";
+import { useViewGraph, type ViewGraph } from "../api/views";
 import { StateBadge } from "../components/display";
 import { JobText } from "../components/job_text";
 import { Loaded, Notice, Warnings } from "../components/notice";
+import { Dashboards } from "../dashboards/dashboards";
 import { takeSubmissionNotes } from "../editor/submit";
 import { bytes, compact, count, duration, moment, percent } from "../format";
 import { href, useTitle } from "../router";
 import { useSession } from "../session";
+import { GraphCard } from "../views/graph_card";
+import { ViewsTab } from "../views/views_tab";
 import { type Action, Actions } from "./actions";
 import { Advice } from "./advice";
 import { CommitsTab } from "./commits";
 import { appendHistory, endHistory } from "./history";
 import { FailuresTab, LogsTab } from "./logs";
-import { OverviewTab } from "./overview";
+import { Charts, StagesCard } from "./overview";
 import { Parts } from "./parts";
 import { useQuery } from "./query";
 import { RefusedTab, ResultsTab } from "./results";
 import { ScalingTab } from "./scaling";
 import { AVERAGED_SAMPLES, averageFlow, type Flow } from "./smoothing";
 import { TasksTab } from "./tasks";
-import { ViewsTab } from "./views";
 
 interface Snapshot extends JobMetrics {
   /** False if the stages are from an earlier response, because the last request failed or returned none. */
@@ -50,13 +53,29 @@ interface Tab {
   view: JSX.Element;
 }
 
-function tabsOf(metrics: Snapshot): Tab[] {
+/** `graph` is given while the job serves views. The stages then move from the overview to the tasks. */
+function tabsOf(id: string, metrics: Snapshot, graph: Polled<ViewGraph> | undefined, item: string | undefined): Tab[] {
   const { job, quarantined_rows: quarantined, late_rows: late } = metrics;
+  const stages = <StagesCard metrics={metrics} isCurrent={metrics.isCurrent} />;
+  const overview = (
+    <>
+      {graph ? <GraphCard job={id} graph={graph} /> : stages}
+      {job.parts && <Parts parts={job.parts} />}
+      {metrics.stages.length > 0 && <Charts metrics={metrics} />}
+    </>
+  );
+  const tasks = (
+    <>
+      {graph && stages}
+      <TasksTab job={job} />
+    </>
+  );
   return [
-    { path: "overview", title: "Overview", view: <OverviewTab metrics={metrics} isCurrent={metrics.isCurrent} /> },
+    ...(graph ? [{ path: "views", title: "Views", view: <ViewsTab job={id} graph={graph} name={item} /> }] : []),
+    ...(graph ? [{ path: "dashboards", title: "Dashboards", view: <Dashboards job={id} name={item} /> }] : []),
+    { path: "overview", title: "Overview", view: overview },
     ...(job.sink === "view" ? [] : [{ path: "results", title: "Results", view: <ResultsTab job={job} /> }]),
-    ...(job.sink === "view" || /> view:/.test(job.text) ? [{ path: "views", title: "Views", view: <ViewsTab job={job} /> }] : []),
-    { path: "tasks", title: "Tasks", count: hasEnded(job) ? 0 : job.tasks, view: <TasksTab job={job} /> },
+    { path: "tasks", title: "Tasks", count: hasEnded(job) ? 0 : job.tasks, view: tasks },
     { path: "scaling", title: "Scaling", needsCluster: true, view: <ScalingTab metrics={metrics} /> },
     { path: "logs", title: "Logs", needsCluster: true, view: <LogsTab job={job} /> },
     { path: "failures", title: "Failures", needsCluster: true, view: <FailuresTab job={job} /> },
@@ -105,15 +124,26 @@ function summaryOf(job: Job): string[] {
   ].filter((part) => typeof part === "string");
 }
 
-function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?: string }) {
+interface JobViewProps {
+  id: string;
+  tab?: string;
+  /** The view or the dashboard that the tab shows. */
+  item?: string;
+}
+
+function JobDetails({ id, metrics, tab, item }: JobViewProps & { metrics: Snapshot }) {
   const { single_job, read_only } = useSession();
   const { job } = metrics;
   const [action, setAction] = useState<Action>();
   const [notes] = useState(() => takeSubmissionNotes(job.job));
   const query = useQuery(job, !single_job);
   const history = useMemo(() => (hasEnded(job) ? endHistory(metrics.history) : metrics.history), [job, metrics.history]);
-  const tabs = tabsOf({ ...metrics, history }).filter(({ needsCluster }) => !(needsCluster && single_job));
+  const graph = useViewGraph(id, servesViews(job) && !hasEnded(job));
+  const tabs = tabsOf(id, { ...metrics, history }, graph, item).filter(({ needsCluster }) => !(needsCluster && single_job));
   const current = tabs.find(({ path }) => path === tab) ?? tabs[0];
+  // Each view shows its own statement, unless the job is written in verbs.
+  const showsText = !graph || (graph.data?.nodes.some(({ kind }) => kind === "materialized view") && !graph.data.nodes.some(({ sql }) => sql));
+  const needsRoom = current?.path === "views" || current?.path === "dashboards";
   return (
     <>
       <div class="job-head">
@@ -124,12 +154,14 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
           <span class="muted summary">{summaryOf(job).join(" · ")}</span>
           {!single_job && <Actions metrics={metrics} text={query ?? job.text} open={action} setOpen={setAction} />}
         </header>
-        <pre class="job-text" aria-label={(query ?? job.sql) ? "Query" : undefined}>
-          <JobText text={query ?? job.sql ?? job.text} />
-        </pre>
+        {showsText && (
+          <pre class="job-text" aria-label={(query ?? job.sql) ? "Query" : undefined}>
+            <JobText text={query ?? job.sql ?? job.text} />
+          </pre>
+        )}
       </div>
       <Warnings warnings={notes} />
-      <Diagnosis job={job} onAction={read_only ? undefined : setAction} />
+      {!(needsRoom && job.why?.severity === "ok") && <Diagnosis job={job} onAction={read_only || single_job ? undefined : setAction} />}
       <nav class="tabs" aria-label="Details of the job">
         {tabs.map((each) => (
           <a key={each.path} href={href("jobs", id, each.path)} aria-current={each === current ? "page" : undefined}>
@@ -138,18 +170,17 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
           </a>
         ))}
       </nav>
-      {job.parts && current?.path === "overview" && <Parts parts={job.parts} />}
       {current?.view}
     </>
   );
 }
 
-export function JobView({ id, tab }: { id: string; tab?: string }) {
+export function JobView({ id, tab, item }: JobViewProps) {
   const polled = usePoll<Snapshot>(id, 1000, (signal, previous) => loadSnapshot(id, signal, previous));
   useTitle(polled.data ? jobTitle(polled.data.job) : id);
   return (
     <Loaded from={polled}>
-      {(metrics) => <JobDetails id={id} metrics={polled.error ? { ...metrics, isCurrent: false } : metrics} tab={tab} />}
+      {(metrics) => <JobDetails id={id} metrics={polled.error ? { ...metrics, isCurrent: false } : metrics} tab={tab} item={item} />}
     </Loaded>
   );
 }

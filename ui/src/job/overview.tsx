@@ -48,7 +48,7 @@ function WatermarkChart({ metrics: { job, history } }: { metrics: JobMetrics }) 
   );
 }
 
-function Charts({ metrics }: { metrics: JobMetrics }) {
+export function Charts({ metrics }: { metrics: JobMetrics }) {
   const { job, history } = metrics;
   const { time } = history;
   const tasks = useMemo(
@@ -104,7 +104,7 @@ function Charts({ metrics }: { metrics: JobMetrics }) {
   );
 }
 
-export function OverviewTab({ metrics, isCurrent }: { metrics: JobMetrics; isCurrent: boolean }) {
+export function StagesCard({ metrics, isCurrent }: { metrics: JobMetrics; isCurrent: boolean }) {
   const [selected, setSelected] = useState<number>();
   const { single_job } = useSession();
   const { job } = metrics;
@@ -120,16 +120,13 @@ export function OverviewTab({ metrics, isCurrent }: { metrics: JobMetrics; isCur
     );
   }
   return (
-    <>
-      <div class="card">
-        <Graph metrics={metrics} isLive={isLive} selected={selected} onSelect={setSelected} />
-        <div class="graph-foot">
-          <QuarantineStage metrics={metrics} />
-          {!stage && <p>Select a stage for its totals{canSample && " and a live sample of its output"}.</p>}
-        </div>
-        {stage && <StageDetails key={stage.stage} job={job.job} stage={stage} canSample={canSample} />}
+    <div class="card">
+      <Graph metrics={metrics} isLive={isLive} selected={selected} onSelect={setSelected} />
+      <div class="graph-foot">
+        <QuarantineStage metrics={metrics} />
+        {!stage && <p>Select a stage for its totals{canSample && " and a live sample of its output"}.</p>}
       </div>
-      <Charts metrics={metrics} />
-    </>
+      {stage && <StageDetails key={stage.stage} job={job.job} stage={stage} canSample={canSample} />}
+    </div>
   );
 }

@@ -26,8 +26,8 @@ function cellColumns(table: RowTable): Column<Cells>[] {
   }));
 }
 
-export function RowsTable({ label, table, rows, empty }: { label: string; table: RowTable; rows: Cells[]; empty: string }) {
-  return <Table label={label} columns={cellColumns(table)} rows={rows} empty={empty} />;
+export function RowsTable({ table, ...rest }: { label: string; table: RowTable; rows: Cells[]; empty: string; pageSize?: number }) {
+  return <Table columns={cellColumns(table)} {...rest} />;
 }
 
 export function WindowChart({ table }: { table: RowTable }) {

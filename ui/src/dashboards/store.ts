@@ -1,0 +1,36 @@
+// The dashboards that the server keeps with a job. It does not look into their documents, so this file defines them.
+import { call, get, route } from "../api/client";
+import { CHART_KINDS, type ChartKind } from "../charts/shape";
+
+export interface SavedChart {
+  title: string;
+  query: string;
+  kind: ChartKind;
+}
+
+export interface Dashboard {
+  name: string;
+  charts: SavedChart[];
+}
+
+const membersOf = (value: unknown) => (typeof value === "object" && value !== null ? (value as Record<string, unknown>) : {});
+
+/** Any client of the API may have written the document. A chart without a query is left out. */
+export function chartsIn(document: unknown): SavedChart[] {
+  const { charts } = membersOf(document);
+  return (Array.isArray(charts) ? charts : []).map(membersOf).flatMap(({ title, query, kind }) => {
+    if (typeof query !== "string") return [];
+    return [{ title: typeof title === "string" ? title : "", query, kind: CHART_KINDS.find((each) => each === kind) ?? "table" }];
+  });
+}
+
+export async function loadDashboards(job: string, signal?: AbortSignal): Promise<Dashboard[]> {
+  const { dashboards } = await get<{ dashboards: { name: string; document: unknown }[] }>(route`/jobs/${job}/dashboards`, signal);
+  return dashboards.map(({ name, document }) => ({ name, charts: chartsIn(document) }));
+}
+
+export function saveDashboard(job: string, { name, charts }: Dashboard): Promise<unknown> {
+  return call(route`/jobs/${job}/dashboards/${name}`, { method: "PUT", body: { document: { charts } } });
+}
+
+export const deleteDashboard = (job: string, name: string) => call(route`/jobs/${job}/dashboards/${name}`, { method: "DELETE" });

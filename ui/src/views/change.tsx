@@ -1,0 +1,140 @@
+// A change of the job's statements, from its plan through the fill to its report.
+import { useEffect, useState } from "preact/hooks";
+
+import { ApiError, asApiError } from "../api/client";
+import { changeJob, type GraphNode } from "../api/views";
+import { JobText } from "../components/job_text";
+import { ErrorNotice, Notice, Warnings } from "../components/notice";
+import { bytes, duration, plural, sentence } from "../format";
+
+export type Change = { statements: string } & (
+  | { step: "planning" }
+  | { step: "planned"; lines: string[] }
+  | { step: "applying" }
+  | { step: "done"; lines: string[] }
+  | { step: "failed"; error: ApiError }
+);
+
+const WARNING = "warning: ";
+const INTERRUPTED = new ApiError(0, {
+  detail: "The connection was lost, so the change may or may not have been made. The list shows the views when the server is back.",
+});
+
+export function useChange(job: string) {
+  const [change, setChange] = useState<Change>();
+  const plan = (statements: string) => {
+    const planning: Change = { statements, step: "planning" };
+    // The plan of a text that has been edited since must not appear.
+    const finish = (next: Change) => setChange((current) => (current === planning ? next : current));
+    setChange(planning);
+    changeJob(job, `EXPLAIN ${statements}`).then(
+      (lines) => finish({ statements, step: "planned", lines }),
+      (error: unknown) => finish({ statements, step: "failed", error: asApiError(error) }),
+    );
+  };
+  /** Returns true if the job was changed. */
+  const apply = async (statements: string) => {
+    setChange({ statements, step: "applying" });
+    try {
+      setChange({ statements, step: "done", lines: await changeJob(job, statements) });
+      return true;
+    } catch (failure) {
+      const error = asApiError(failure);
+      setChange({ statements, step: "failed", error: error.status === 0 ? INTERRUPTED : error });
+      return false;
+    }
+  };
+  const dismiss = () => setChange((current) => (current?.step === "applying" ? current : undefined));
+  return { change, plan, apply, dismiss };
+}
+
+export function fillText({ status, rows, rebuilding, behind_bytes }: GraphNode): string | undefined {
+  if (status !== "filling" && !rebuilding) return undefined;
+  return `${plural(rebuilding?.rows ?? rows ?? 0, "row")} so far${behind_bytes ? `, ${bytes(behind_bytes)} of input left` : ""}`;
+}
+
+function Progress({ nodes }: { nodes: GraphNode[] }) {
+  const [seconds, setSeconds] = useState(0);
+  const [mostLeft, setMostLeft] = useState(0);
+  const left = Math.max(0, ...nodes.map((node) => node.behind_bytes ?? 0));
+  if (left > mostLeft) setMostLeft(left);
+  useEffect(() => {
+    const start = Date.now();
+    const timer = setInterval(() => setSeconds(Math.round((Date.now() - start) / 1000)), 1000);
+    return () => clearInterval(timer);
+  }, []);
+  return (
+    <div class="change" role="status">
+      <p>
+        <b>Changing the job</b> <span class="muted">{duration(seconds)}</span>
+      </p>
+      {left > 0 ? <progress key="known" aria-label="Fill" max={mostLeft} value={mostLeft - left} /> : <progress aria-label="Fill" />}
+      {nodes.filter(fillText).map((node) => (
+        <p key={node.id}>
+          Filling <code>{node.name}</code>: {fillText(node)}
+        </p>
+      ))}
+    </div>
+  );
+}
+
+const warningsIn = (lines: string[]) => lines.filter((line) => line.startsWith(WARNING)).map((line) => line.slice(WARNING.length));
+
+/** What stays as it is would bury the few lines that matter. */
+function Steps({ lines }: { lines: string[] }) {
+  const kept = lines.filter((line) => line.startsWith("keep "));
+  const items = (some: string[]) => some.map((line, i) => <li key={i}>{sentence(line)}</li>);
+  return (
+    <>
+      <ul>{items(lines.filter((line) => !kept.includes(line) && !line.startsWith(WARNING)))}</ul>
+      {kept.length > 0 && (
+        <details>
+          <summary>{kept.length} unchanged</summary>
+          <ul>{items(kept)}</ul>
+        </details>
+      )}
+      <Warnings warnings={warningsIn(lines)} />
+    </>
+  );
+}
+
+interface ChangeProps {
+  change: Change;
+  nodes: GraphNode[];
+  /** The statements in the editor. A plan of others shows them. */
+  typed?: string;
+  onApply: (statements: string) => void;
+  onCancel: () => void;
+}
+
+export function ChangePanel({ change, nodes, typed, onApply, onCancel }: ChangeProps) {
+  if (change.step === "planning") return <p class="muted">Planning the change…</p>;
+  if (change.step === "applying") return <Progress nodes={nodes} />;
+  if (change.step === "failed") return <ErrorNotice error={change.error} />;
+  if (change.step === "done") {
+    return (
+      <>
+        <Notice tone="ok">The job was changed.</Notice>
+        <Warnings warnings={warningsIn(change.lines)} />
+      </>
+    );
+  }
+  if (change.lines.length === 0) return <Notice tone="info">This would change nothing.</Notice>;
+  return (
+    <section class="change" aria-label="Plan">
+      <b>Plan</b>
+      {change.statements !== typed && (
+        <pre>
+          <JobText text={change.statements} />
+        </pre>
+      )}
+      <Steps lines={change.lines} />
+      <div class="tools">
+        <button onClick={onCancel}>Cancel</button>
+        <button class="primary" onClick={() => onApply(change.statements)}>
+          Apply change
+        </button>
+      </div>
+    </section>
+  );
+}

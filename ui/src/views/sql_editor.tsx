@@ -1,0 +1,91 @@
+// The editor of a job that serves views. Its text is a query, which can run or become a view, or statements that change the job.
+import type { RefObject } from "preact";
+import { useState } from "preact/hooks";
+
+import type { GraphNode } from "../api/views";
+import { CodeInput } from "../editor/code_input";
+import { useAsOwner } from "../session";
+import { ChangePanel, type useChange } from "./change";
+import { changeIn, proposeName, unservedInput, viewOf } from "./statements";
+
+const LABELS = { label: "SQL", placeholder: "SELECT … FROM a table or a view\nor CREATE, DROP or ALTER …", describedBy: "sql-outcome" };
+const SHORTCUT = <kbd aria-hidden="true">Ctrl ↵</kbd>;
+
+interface SqlEditorProps {
+  text: string;
+  nodes: GraphNode[];
+  inputRef: RefObject<HTMLTextAreaElement | null>;
+  changes: ReturnType<typeof useChange>;
+  onText: (text: string) => void;
+  onRun: () => void;
+  /** `view` is the name that the query has got, if it became a view. */
+  onChanged: (view?: string) => void;
+}
+
+export function SqlEditor({ text, nodes, inputRef, changes, onText, onRun, onChanged }: SqlEditorProps) {
+  const asOwner = useAsOwner();
+  const [typedName, setTypedName] = useState("");
+  const { change, plan, apply, dismiss } = changes;
+  const statements = changeIn(text);
+  const unserved = statements === undefined ? unservedInput(text, nodes) : undefined;
+  const proposed = proposeName(text, nodes.map((node) => node.name));
+  const name = typedName.trim() || proposed;
+  const replaces = nodes.some((node) => node.name === name && node.kind.endsWith("view"));
+  const isBlocked = text.trim() === "" || change?.step === "applying";
+
+  const commit = async (sent: string) => {
+    const isOfQuery = sent === viewOf(text, name, replaces);
+    const isDone = await apply(sent);
+    // An error's position and advice refer to the statement, so the editor shows that.
+    if (inputRef.current?.value === text && (isDone ? sent === statements : isOfQuery)) onText(isDone ? "" : sent);
+    if (!isDone) return;
+    setTypedName("");
+    onChanged(isOfQuery ? name : undefined);
+  };
+  // A new view leaves the others as they are, so it needs no confirmation.
+  const createView = () => asOwner?.(() => (replaces ? plan(viewOf(text, name, true)) : void commit(viewOf(text, name, false))));
+  const showPlan = () => asOwner?.(() => plan(statements ?? ""));
+  const run = () => {
+    dismiss();
+    onRun();
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key !== "Enter" || isBlocked) return;
+    if (event.target instanceof HTMLInputElement) createView();
+    else if (event.ctrlKey || event.metaKey) (statements !== undefined ? showPlan : unserved ? createView : run)();
+  };
+  const edit = (changed: string) => {
+    dismiss();
+    onText(changed);
+  };
+  const sources = nodes.map(({ name, columns = [] }) => ({ name, aliases: [], columns }));
+  const refusal = !asOwner && (statements !== undefined || unserved) && "This login cannot change the job.";
+  return (
+    <div class="card editor sql-editor" onKeyDown={onKeyDown}>
+      <CodeInput {...LABELS} text={text} underlined={[]} sources={sources} inputRef={inputRef} onChange={edit} />
+      <footer class="tools">
+        <span class="muted">{refusal || (unserved && `The job does not keep the rows of ${unserved}, so this query needs a view.`)}</span>
+        {statements === undefined && asOwner && (
+          <span class="joined">
+            <input aria-label="Name of the view" placeholder={proposed} value={typedName} onInput={(event) => setTypedName(event.currentTarget.value)} />
+            <button class={unserved ? "primary" : ""} disabled={isBlocked} onClick={createView}>
+              {replaces ? "Replace view" : "Create view"} {unserved && SHORTCUT}
+            </button>
+          </span>
+        )}
+        {statements === undefined ? (
+          <button class={unserved ? "" : "primary"} disabled={isBlocked} onClick={run}>
+            Run {!unserved && SHORTCUT}
+          </button>
+        ) : (
+          <button class={change?.step === "planned" ? "" : "primary"} disabled={isBlocked || !asOwner} onClick={showPlan}>
+            Show plan {SHORTCUT}
+          </button>
+        )}
+      </footer>
+      <div id="sql-outcome">
+        {change && <ChangePanel change={change} nodes={nodes} typed={statements} onApply={(sent) => void commit(sent)} onCancel={dismiss} />}
+      </div>
+    </div>
+  );
+}
