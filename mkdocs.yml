@@ -53,6 +53,7 @@ nav:
       - guides/scripts.md
       - guides/views.md
       - guides/change-views.md
+      - guides/dashboards.md
       - guides/python.md
       - guides/programs.md
       - guides/operators.md

@@ -1,13 +1,12 @@
 // The program behind test/product/page.
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 
 import * as acting from "./acting";
-import { chart, see, visit } from "./browser";
 import { completesColumnsAndPreviewsAnAggregate } from "./editing";
 import { readsAndSearchesTheManual } from "./manual";
+import { photograph } from "./picture";
 import { type Scene, withScene } from "./scene";
 import * as serving from "./serving";
 import * as watching from "./watching";
@@ -60,17 +59,5 @@ async function test(scene: Scene): Promise<void> {
   }
 }
 
-// The traffic grows for 45 s, beyond the point at which the program becomes the bottleneck.
-async function photograph({ page, traffic }: Scene): Promise<void> {
-  await see(page, "traffic");
-  await visit(page, "jobs/traffic");
-  for (let second = 0; second < 45; second++) {
-    traffic.linesPerSecond = 120 + 300 / (1 + Math.exp((27 - second) / 5));
-    await delay(1000);
-  }
-  await see(page.locator(".graph"), "Bottleneck");
-  await see(chart(page, "Throughput").locator("b").first(), /^[1-9]/);
-  await page.screenshot({ path: "docs/ui.png" });
-}
-
-await withScene(resolve(options.binary ?? "build/release/rainstorm"), options.readme ? photograph : test);
+const binary = resolve(options.binary ?? "build/release/rainstorm");
+await (options.readme ? photograph(binary) : withScene(binary, test));

@@ -1,4 +1,4 @@
-// What the browser test and the README's screenshot share: three nodes, a live job, and the page of the first node.
+// What the steps of the browser test share: three nodes, a live job, and the page of the first node.
 import type { Browser, Page } from "playwright-core";
 
 import { launchChromium, openPage } from "./browser";

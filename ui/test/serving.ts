@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import type { Locator, Page } from "playwright-core";
 
+import type { ViewGraph } from "../src/api/views";
 import { assertNoMarkup, button, chart, MARKUP, NARROW, openPage, rows, see, visit } from "./browser";
 import { eventually } from "./cluster";
 import type { Context } from "./scene";
@@ -202,6 +203,30 @@ async function showsTheGraphAndItsTasks({ shoot }: Context, server: Server, page
   await shoot("graph-tasks", page);
 }
 
+// A real fill may end between two polls, so this holds the statement back and adds a fill to the server's graph.
+async function appliesAndShowsTheFill({ shoot }: Context, page: Page) {
+  let release = () => {};
+  const released = new Promise<void>((resolve) => (release = resolve));
+  let left = 4_000_000;
+  await page.route("**/query", async (route) => {
+    if (route.request().postData()?.includes("may_change")) await released;
+    await route.fallback();
+  });
+  await page.route("**/graph", async (route) => {
+    const { nodes, edges } = (await (await route.fetch()).json()) as ViewGraph;
+    const filling = nodes.map((node) => (node.name === "broken" ? { ...node, rebuilding: { rows: 1200 }, behind_bytes: left } : node));
+    await route.fulfill({ json: { nodes: filling, edges } });
+  });
+  await button(page, "Apply change").click();
+  await see(page, "Filling broken: 1,200 rows so far, 4 MB of input left");
+  left = 1_000_000;
+  await page.locator("progress[value='3000000'][max='4000000']").waitFor();
+  await shoot("fill", page);
+  release();
+  await see(page, "The job was changed");
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+}
+
 export const showsAndChangesThirtyViews = (context: Context) =>
   withServer(context, "many", THIRTY_VIEWS, async (server, page) => {
     const { shoot } = context;
@@ -223,7 +248,7 @@ export const showsAndChangesThirtyViews = (context: Context) =>
     await button(page, "Show plan").click();
     await see(card(page, "Plan"), "Rebuild the view broken");
     await shoot("plan", page);
-    await button(page, "Apply change").click();
+    await appliesAndShowsTheFill(context, page);
     await holds(drawn(page, "Result", "bars").locator("b"), ["20", "10", "5"]);
 
     await listed(page, MARKUP).click();

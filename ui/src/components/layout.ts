@@ -37,10 +37,11 @@ export function place({ boxes, arrows }: Shape, isDownward: boolean): Placement 
   const graph = new Graph<GraphLabel, NodeLabel, EdgeLabel>({ multigraph: true });
   // Aligned to the top, the inputs of a tall graph are on the first screen.
   const align = boxes.length > 12 ? "UL" : undefined;
-  const ranksep = hasLabels ? 28 : isDownward ? 40 : 96;
+  const ranksep = hasLabels ? 44 : isDownward ? 40 : 96;
   graph.setGraph({ rankdir: isDownward ? "TB" : "LR", align, nodesep: 12, edgesep: 12, ranksep, marginx: MARGIN, marginy: MARGIN });
   for (const { id, width, height } of boxes) graph.setNode(id, { width, height });
-  arrows.forEach(({ from, to, width, height }, i) => graph.setEdge(from, to, { width, height, labelpos: "c" }, String(i)));
+  // dagre puts the later of two siblings first.
+  for (const [i, { from, to, width, height }] of [...arrows.entries()].reverse()) graph.setEdge(from, to, { width, height, labelpos: "c" }, String(i));
   layout(graph, { useDynamic: false });
 
   // The point of a box that is this many halves of its width and height from its centre.

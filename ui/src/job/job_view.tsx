@@ -144,6 +144,7 @@ function JobDetails({ id, metrics, tab, item }: JobViewProps & { metrics: Snapsh
   // Each view shows its own statement, unless the job is written in verbs.
   const showsText = !graph || (graph.data?.nodes.some(({ kind }) => kind === "materialized view") && !graph.data.nodes.some(({ sql }) => sql));
   const needsRoom = current?.path === "views" || current?.path === "dashboards";
+  const diagnosis = <Diagnosis job={job} onAction={read_only || single_job ? undefined : setAction} />;
   return (
     <>
       <div class="job-head">
@@ -161,7 +162,7 @@ function JobDetails({ id, metrics, tab, item }: JobViewProps & { metrics: Snapsh
         )}
       </div>
       <Warnings warnings={notes} />
-      {!(needsRoom && job.why?.severity === "ok") && <Diagnosis job={job} onAction={read_only || single_job ? undefined : setAction} />}
+      {!graph && diagnosis}
       <nav class="tabs" aria-label="Details of the job">
         {tabs.map((each) => (
           <a key={each.path} href={href("jobs", id, each.path)} aria-current={each === current ? "page" : undefined}>
@@ -170,6 +171,7 @@ function JobDetails({ id, metrics, tab, item }: JobViewProps & { metrics: Snapsh
           </a>
         ))}
       </nav>
+      {graph && !(needsRoom && job.why?.severity === "ok") && diagnosis}
       {current?.view}
     </>
   );

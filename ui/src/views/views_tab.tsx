@@ -25,8 +25,16 @@ const GROUPS: [title: string, has: (node: GraphNode) => boolean][] = [
 function NodeList({ job, nodes, selected, onSelect }: { job: string; nodes: GraphNode[]; selected?: GraphNode; onSelect: () => void }) {
   const [filter, setFilter] = useState("");
   const shown = nodes.filter(({ name }) => matches(filter, name));
+  const list = useRef<HTMLElement>(null);
+  // Only the list scrolls, which scrollIntoView does not promise.
+  useEffect(() => {
+    const { scrollTop = 0, clientHeight = 0 } = list.current ?? {};
+    const { offsetTop = 0, offsetHeight = 0 } = list.current?.querySelector<HTMLElement>("[aria-current=true]") ?? {};
+    const isHidden = offsetTop < scrollTop || offsetTop + offsetHeight > scrollTop + clientHeight;
+    if (offsetHeight > 0 && isHidden) list.current?.scrollTo({ top: offsetTop - clientHeight / 2 });
+  }, [selected?.id]);
   return (
-    <nav class="card node-list" aria-label="Tables, views and sinks">
+    <nav ref={list} class="card node-list" aria-label="Tables, views and sinks">
       {(nodes.length >= LEAST_FILTERED_NODES || filter) && <Filter label="Filter by name" value={filter} onChange={setFilter} />}
       {GROUPS.filter(([, has]) => shown.some(has)).map(([title, has]) => (
         <section key={title}>
