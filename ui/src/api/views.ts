@@ -1,7 +1,12 @@
 // Requests about the views that a job serves. docs/api/openapi.yaml describes their fields.
 import { call, get, post, postForFile, route } from "./client";
 import { type Polled, usePoll } from "./poll";
-import type { DraftColumn, RowColumn, RowTable } from "./rows";
+import type { RowColumn, RowTable } from "./rows";
+
+export interface ViewColumn {
+  name: string;
+  kind: "number" | "time" | "boolean" | "text";
+}
 
 /** An input, a table, a view or a sink. A figure that is not known is absent. */
 export interface GraphNode {
@@ -11,7 +16,7 @@ export interface GraphNode {
   /** The statement as its author typed it. */
   sql?: string;
   served?: boolean;
-  columns?: DraftColumn[];
+  columns?: ViewColumn[];
   status?: string;
   error?: string;
   cause?: string;
@@ -28,7 +33,7 @@ export interface ViewGraph {
 }
 
 interface QueryTable extends RowTable {
-  columns: (RowColumn & { kind?: string })[];
+  columns: (RowColumn & Partial<ViewColumn>)[];
 }
 
 const INTERVAL_MS = 1000;

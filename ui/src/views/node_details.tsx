@@ -68,7 +68,7 @@ export function NodeDetails({ job, node, onEdit, onPlan }: NodeDetailsProps) {
             <ul aria-label="Columns of the selection">
               {columns.map((column) => (
                 <li key={column.name}>
-                  <code>{column.name}</code> <span class="muted">{column.type}</span>
+                  <code>{column.name}</code> <span class="muted">{column.kind}</span>
                 </li>
               ))}
             </ul>

@@ -58,7 +58,7 @@ export function SqlEditor({ text, nodes, inputRef, changes, onText, onRun, onCha
     dismiss();
     onText(changed);
   };
-  const sources = nodes.map(({ name, columns = [] }) => ({ name, aliases: [], columns }));
+  const sources = nodes.map(({ name, columns = [] }) => ({ name, aliases: [], columns: columns.map(({ name, kind }) => ({ name, type: kind })) }));
   const refusal = !asOwner && (statements !== undefined || unserved) && "This login cannot change the job.";
   return (
     <div class="card editor sql-editor" onKeyDown={onKeyDown}>
