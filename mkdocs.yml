@@ -54,6 +54,7 @@ nav:
       - guides/views.md
       - guides/change-views.md
       - guides/dashboards.md
+      - guides/alerts.md
       - guides/python.md
       - guides/programs.md
       - guides/operators.md
@@ -80,6 +81,7 @@ nav:
       - connectors/https.md
       - connectors/streams.md
       - connectors/hydfs.md
+      - connectors/sample.md
   - Operating:
       - operating/nodes.md
       - operating/jobs.md

@@ -8,12 +8,14 @@
 #include "base/error.h"
 #include "connectors/partitioned/partitioning.h"
 #include "connectors/range/range.h"
+#include "connectors/sample/sample.h"
 #include "embedded/external_ends.h"
 #include "format/packer.h"
 #include "operators/spark_writer.h"
 #include "operators/weighted/specs.h"
 #include "plan/bind/changes.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/bind/markdown_table.h"
 #include "plan/bind/output_names.h"
 #include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
@@ -47,6 +49,8 @@ class ProgramWriter {
     if (std::ranges::any_of(job_.stages, is_temporal_filter))
       return make_error(ErrorId::kNotInSpark, "Spark cannot run a filter with now()",
                         {{"next", "write the time into the job, or run it without Spark"}});
+    if (job_.any_sink([](const SinkSpec& sink) { return sink.options.contains(kMarkdownOption); }))
+      return not_in_spark("FORMAT markdown", "it has no translation", "write FORMAT csv, or use the embedded engine");
     RS_RETURN_IF_ERROR(read_lookup_tables(&context_.files, &job_, {read_database_rows}));
     recognize_operators(&job_, &context_.files);
     RS_ASSIGN_OR_RETURN(frames, look_at_sources());
@@ -80,6 +84,9 @@ class ProgramWriter {
     std::vector<SourceFrame> frames;
     for (size_t input = 0; input < job_.inputs(); ++input) {
       std::optional<FileSource>& files = file_sources_.emplace_back();
+      if (sample::is_sample(job_.source_of(input)))
+        return make_error(ErrorId::kNotInSpark, "Spark cannot read sample:",
+                          {{"next", "write the events to a file first, or run the job without Spark"}});
       if (is_live_source(job_.source_of(input))) {
         RS_ASSIGN_OR_RETURN(frame, look_at_live_source(context_, input, &code_));
         frames.push_back(std::move(frame));
