@@ -53,7 +53,7 @@ async function signIn(): Promise<SignInState> {
     const identity = await get<Identity>(route`/whoami`).catch((error: unknown) => {
       throw asApiError(error).status === 401 ? REJECTED : error;
     });
-    if (!identity.append_to) return { identity };
+    if (!identity.append_to) return { identity: identity.views_of ? { ...identity, read_only: true } : identity };
     token.clear();
     throw new ApiError(403, { detail: `This token can only append to the stream ${identity.append_to}.` });
   } catch (error) {

@@ -3,71 +3,16 @@ import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import type { Locator, Page } from "playwright-core";
+import type { Page } from "playwright-core";
 
 import type { ViewGraph } from "../src/api/views";
 import { assertNoMarkup, button, chart, MARKUP, NARROW, openPage, rows, see, visit } from "./browser";
 import { eventually } from "./cluster";
+import { addToDashboard, card, drawn, editor, holds, linkOfDashboard, listed, order, ORDERS, run, signIn, TABLE, withServer } from "./console";
 import type { Context } from "./scene";
-import { Server } from "./server";
+import type { Server } from "./server";
 
-const TABLE = "CREATE TABLE orders (ts timestamp, product text, amount bigint) FROM 'json:tail:orders.jsonl'";
 const PER_SECOND = "SELECT date_trunc('second', ts) AS at, sum(amount) AS revenue\nFROM orders GROUP BY 1";
-
-const order = (second: number, product: string, amount: number) =>
-  `${JSON.stringify({ ts: new Date(Date.UTC(2026, 2, 2, 10, 0, second)).toISOString(), product, amount })}\n`;
-const ORDERS = order(0, "tea", 10) + order(1, MARKUP, 30) + order(2, "=1+1", 20) + order(2, "tea", 5);
-
-const editor = (page: Page) => page.getByLabel("SQL", { exact: true });
-const card = (page: Page, title: string) => page.getByRole("region", { name: title, exact: true });
-const drawn = (page: Page, name: string, kind: string) => chart(page, name).and(page.locator(`[data-kind=${kind}]`));
-const listed = (page: Page, name: string) => page.getByRole("navigation", { name: "Tables, views and sinks" }).getByTitle(name, { exact: true });
-const holds = (elements: Locator, texts: string[]) => eventually(async () => assert.deepEqual(await elements.allInnerTexts(), texts));
-
-async function signIn(page: Page, secret: string): Promise<void> {
-  await page.getByLabel("or password").fill(secret);
-  await button(page, "Sign in").click();
-}
-
-async function run(page: Page, query: string): Promise<void> {
-  await editor(page).fill(query);
-  await button(page, "Run").click();
-}
-
-async function addToDashboard(page: Page, title: string, dashboard: string): Promise<void> {
-  await button(page, "Add to dashboard").click();
-  await page.getByLabel("Title").fill(title);
-  await page.getByRole("dialog").getByLabel("Dashboard", { exact: true }).fill(dashboard);
-  await button(page, "Add chart").click();
-  await card(page, title).waitFor();
-  await button(page, "Link").waitFor();
-}
-
-async function linkOfDashboard(page: Page): Promise<string> {
-  await button(page, "Link").click();
-  const link = await page.getByRole("textbox", { name: "Link" }).inputValue();
-  await button(page, "Close").click();
-  return link;
-}
-
-async function withServer(context: Context, name: string, script: string, play: (server: Server, page: Page) => Promise<void>) {
-  const { cluster, browser, faults, shoot } = context;
-  const server = new Server(cluster.binary, cluster.directory, name, script);
-  let page: Page | undefined;
-  cluster.write("orders.jsonl", ORDERS);
-  try {
-    await server.start();
-    page = await openPage(browser, server.link, faults);
-    await play(server, page);
-  } catch (error) {
-    console.log(`The page of the server shows:\n${await page?.innerText("body")}`);
-    await shoot("failure-of-server", page);
-    throw error;
-  } finally {
-    await page?.close();
-    await server.kill();
-  }
-}
 
 async function becomesOwnerAndChartsAQuery({ cluster, shoot }: Context, server: Server, page: Page) {
   await see(card(page, "orders"), "json:tail:orders.jsonl");
@@ -156,10 +101,12 @@ export const chartsAQueryAndSurvivesAKill = (context: Context) =>
     await see(page, "No dashboards yet");
   });
 
+// The name of a view cannot have a slash.
+const MARKED_NAME = "<img src=x onerror=alert(1)><b>bold";
 const THIRTY_VIEWS = [
   TABLE,
   "CREATE MATERIALIZED VIEW sold AS SELECT product, sum(amount) AS amount FROM orders GROUP BY 1",
-  `CREATE MATERIALIZED VIEW "${MARKUP}" AS SELECT count(*) AS "${MARKUP}" FROM sold`,
+  `CREATE MATERIALIZED VIEW "${MARKED_NAME}" AS SELECT count(*) AS "${MARKUP}" FROM sold`,
   "CREATE MATERIALIZED VIEW broken AS SELECT product, 100 // (amount - 30) AS share FROM sold",
   ...Array.from({ length: 27 }, (_, i) => `CREATE MATERIALIZED VIEW over_${i} AS FROM ${i < 6 ? "sold" : `over_${i % 6}`} WHERE amount > ${i}`),
   "COPY (FROM over_0) TO 'json:file:sold.jsonl changes=weights'",
@@ -185,7 +132,7 @@ async function showsTheGraphAndItsTasks({ shoot }: Context, server: Server, page
   const names = await graph.locator(".node b").allInnerTexts();
   const arrows = (await endsOfArrows(page)).map((ends) => ends.map((box) => names[box]).join(" > "));
   assert.deepEqual([names.length, arrows.length], [32, 31]);
-  for (const arrow of ["orders > sold", `sold > ${MARKUP}`, "over_2 > over_26"]) assert(arrows.includes(arrow), arrow);
+  for (const arrow of ["orders > sold", `sold > ${MARKED_NAME}`, "over_2 > over_26"]) assert(arrows.includes(arrow), arrow);
   assert.doesNotMatch(await page.innerText("main"), /sql_\d|> view:/);
   await assertNoMarkup(page);
   await shoot("graph", page);
@@ -235,7 +182,7 @@ export const showsAndChangesThirtyViews = (context: Context) =>
     await signIn(page, new URL(server.url).password);
     await button(page, "Sign out").waitFor();
     await page.getByRole("link", { name: "Views" }).click();
-    await listed(page, MARKUP).click();
+    await listed(page, MARKED_NAME).click();
     await holds(drawn(page, "Result", "number").locator("dt, dd"), [MARKUP, "3"]);
     await assertNoMarkup(page);
 
@@ -251,13 +198,13 @@ export const showsAndChangesThirtyViews = (context: Context) =>
     await appliesAndShowsTheFill(context, page);
     await holds(drawn(page, "Result", "bars").locator("b"), ["20", "10", "5"]);
 
-    await listed(page, MARKUP).click();
-    await card(page, MARKUP).waitFor();
+    await listed(page, MARKED_NAME).click();
+    await card(page, MARKED_NAME).waitFor();
     await button(page, "Drop").click();
     await see(card(page, "Plan"), /^Drop the view/);
     await assertNoMarkup(page);
     await button(page, "Apply change").click();
-    await listed(page, MARKUP).waitFor({ state: "detached" });
+    await listed(page, MARKED_NAME).waitFor({ state: "detached" });
 
     await listed(page, "sold").click();
     await card(page, "sold").waitFor();

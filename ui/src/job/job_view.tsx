@@ -119,7 +119,7 @@ function summaryOf(job: Job): string[] {
     job.submitted_by && `submitted by ${job.submitted_by}`,
     hasEnded(job) ? `ran for ${duration(job.seconds)}, until ${moment(job.ended)}` : `started ${duration(job.seconds)} ago`,
     !job.endless && job.bytes_total > 0 && `${percent(Math.min(job.bytes_in / job.bytes_total, 1))} read`,
-    `${count(job.tuples_in)} rows in, ${count(job.tuples_out)} out`,
+    `${count(job.tuples_in)} rows in${servesViews(job) ? "" : `, ${count(job.tuples_out)} out`}`,
     job.resumable_until && `resumable until ${moment(job.resumable_until)}`,
   ].filter((part) => typeof part === "string");
 }

@@ -37,7 +37,7 @@ export function SqlEditor({ text, nodes, inputRef, changes, onText, onRun, onCha
     const isOfQuery = sent === viewOf(text, name, replaces);
     const isDone = await apply(sent);
     // An error's position and advice refer to the statement, so the editor shows that.
-    if (inputRef.current?.value === text && (isDone ? sent === statements : isOfQuery)) onText(isDone ? "" : sent);
+    if (inputRef.current?.value === text && (isOfQuery || (isDone && sent === statements))) onText(isDone ? "" : sent);
     if (!isDone) return;
     setTypedName("");
     onChanged(isOfQuery ? name : undefined);
