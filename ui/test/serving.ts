@@ -127,7 +127,7 @@ function endsOfArrows(page: Page): Promise<number[][]> {
 async function showsTheGraphAndItsTasks({ shoot }: Context, server: Server, page: Page) {
   await page.getByRole("link", { name: "Overview" }).click();
   const graph = page.getByRole("group", { name: "Graph" });
-  await see(graph.getByTitle("broken"), /division by zero/i);
+  await see(graph.getByTitle("broken"), "0 cannot be a divisor");
   await see(graph.getByTitle("sold", { exact: true }), /3 rows · .*\/s · lag/);
   const names = await graph.locator(".node b").allInnerTexts();
   const arrows = (await endsOfArrows(page)).map((ends) => ends.map((box) => names[box]).join(" > "));
@@ -187,7 +187,7 @@ export const showsAndChangesThirtyViews = (context: Context) =>
     await assertNoMarkup(page);
 
     await listed(page, "broken").click();
-    await see(card(page, "Definition"), /division by zero/i);
+    await see(card(page, "Definition"), "0 cannot be a divisor");
     await button(page, "Edit").click();
     const statement = await editor(page).inputValue();
     assert.match(statement, /^CREATE OR REPLACE MATERIALIZED VIEW broken AS SELECT product, 100 \/\//);
