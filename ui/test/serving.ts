@@ -39,6 +39,9 @@ async function becomesOwnerAndChartsAQuery({ cluster, shoot }: Context, server: 
 
 async function chartsBarsAndANumber({ shoot }: Context, page: Page) {
   await page.getByRole("link", { name: "Views" }).click();
+  await editor(page).fill("SELECT sum(amuont) FROM orders");
+  await button(page, "Create view").click();
+  await see(page.getByRole("alert"), /^There is no column amuont/);
   await editor(page).fill("SELECT product, sum(amount) AS sold FROM orders GROUP BY 1");
   await editor(page).press("Control+Enter");
   await holds(drawn(page, "Result", "bars").locator("li > :first-child"), ["tea", MARKUP, "=1+1"]);
@@ -143,9 +146,13 @@ async function showsTheGraphAndItsTasks({ shoot }: Context, server: Server, page
     const response = await fetch(new URL("/api/v1/jobs/j1/metrics", server.link), { headers });
     const { edges } = (await response.json()) as { edges: { from: number; to: number; quarantine: boolean }[] };
     const stages = await page.getByRole("group", { name: "Stages" }).locator(".stage-head b").allInnerTexts();
-    const wanted = edges.filter((edge) => !edge.quarantine).map(({ from, to }) => [`Stage ${from}`, `Stage ${to}`]);
-    assert(wanted.length > 0);
-    assert.deepEqual((await endsOfArrows(page)).map((ends) => ends.map((box) => stages[box])), wanted);
+    const wanted = edges.filter((edge) => !edge.quarantine).map(({ from, to }) => `Stage ${from} > Stage ${to}`);
+    const labels = await page.locator(".edge").allInnerTexts();
+    const drawnEdges = (await endsOfArrows(page)).flatMap((ends, i) => {
+      return Array<string>(Number(/(\d+) edges/.exec(labels[i] ?? "")?.[1] ?? 1)).fill(ends.map((box) => stages[box]).join(" > "));
+    });
+    assert(wanted.length > 30);
+    assert.deepEqual(drawnEdges.sort(), wanted.sort());
   });
   await shoot("graph-tasks", page);
 }
@@ -187,7 +194,7 @@ export const showsAndChangesThirtyViews = (context: Context) =>
     await assertNoMarkup(page);
 
     await listed(page, "broken").click();
-    await see(card(page, "Definition"), "0 cannot be a divisor");
+    await see(card(page, "broken"), "0 cannot be a divisor");
     await button(page, "Edit").click();
     const statement = await editor(page).inputValue();
     assert.match(statement, /^CREATE OR REPLACE MATERIALIZED VIEW broken AS SELECT product, 100 \/\//);

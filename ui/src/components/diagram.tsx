@@ -60,7 +60,7 @@ export function Diagram({ label, boxes, arrows }: { label: string; boxes: Box[];
   const at = ({ x = 0, y = 0 } = {}) => ({ left: `${x}px`, top: `${y}px` });
   const flow = (isFlowing?: boolean) => (isFlowing ? "flowing" : "still");
   return (
-    <div class="graph" role="group" aria-label={label} ref={frame}>
+    <div class={width * LEAST_SCALE > room ? "graph too-wide" : "graph"} role="group" aria-label={label} ref={frame}>
       <div style={{ width: `${Math.floor(width * scale)}px`, height: `${height * scale}px` }}>
         <div class="drawing" style={{ scale: String(scale) }}>
           <svg width={width} height={height} aria-hidden="true">

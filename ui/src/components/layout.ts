@@ -37,7 +37,7 @@ export function place({ boxes, arrows }: Shape, isDownward: boolean): Placement 
   const graph = new Graph<GraphLabel, NodeLabel, EdgeLabel>({ multigraph: true });
   // Aligned to the top, the inputs of a tall graph are on the first screen.
   const align = boxes.length > 12 ? "UL" : undefined;
-  const ranksep = hasLabels ? 44 : isDownward ? 40 : 96;
+  const ranksep = hasLabels ? 52 : isDownward ? 40 : 96;
   graph.setGraph({ rankdir: isDownward ? "TB" : "LR", align, nodesep: 12, edgesep: 12, ranksep, marginx: MARGIN, marginy: MARGIN });
   for (const { id, width, height } of boxes) graph.setNode(id, { width, height });
   // dagre puts the later of two siblings first.
@@ -54,10 +54,13 @@ export function place({ boxes, arrows }: Shape, isDownward: boolean): Placement 
     width: graph.graph().width ?? 0,
     height: graph.graph().height ?? 0,
     boxes: new Map(boxes.map(({ id }) => [id, pointOf(id, -1, -1)])),
-    arrows: arrows.map(({ from, to, width }, i) => {
+    arrows: arrows.map(({ from, to, width, height }, i) => {
       const { points = [], x = 0, y = 0 } = graph.edge(from, to, String(i));
       // Without a label, an arrow between neighbours needs no point on its way.
-      const via = points.length === 3 && width === 0 ? [] : points.slice(1, -1);
+      const inner = points.length === 3 && width === 0 ? [] : points.slice(1, -1);
+      // It runs straight through its own label, and so keeps clear of the others.
+      const through = [-1, 1].map((side) => (isDownward ? { x, y: y + (side * height) / 2 } : { x: x + (side * width) / 2, y }));
+      const via = inner.flatMap((point) => (width > 0 && point.x === x && point.y === y ? through : [point]));
       return { path: curveThrough([sideOf(from, 1), ...via, sideOf(to, -1)], isDownward), label: { x, y } };
     }),
   };

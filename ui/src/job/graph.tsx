@@ -8,6 +8,8 @@ const ROUTING_NAMES: Record<Edge["routing"], string> = { one: "", hash: "by key"
 // The compiler of SQL names its branches, and these names mean nothing to the author of the script.
 const COMPILED_BRANCH = /^\[sql_\d+\] /;
 const SHOWN_STEPS = 5;
+// More edges between two stages share one arrow. Each view has an edge of its own.
+const MOST_PARALLEL_ARROWS = 2;
 // The busiest task is named if it is this much busier than the average one.
 const NOTABLE_SKEW = 0.2;
 
@@ -91,15 +93,18 @@ function StageBox({ stage, flag, isSelected, isLive, onSelect }: StageBoxProps) 
 
 function arrowsOf({ edges }: JobMetrics, stages: Stage[], isLive: boolean): Arrow[] {
   const find = (number: number) => stages.find((stage) => stage.stage === number);
-  return edges
-    .filter((edge) => !edge.quarantine && find(edge.from) && find(edge.to))
-    .map((edge) => {
-      // Both inputs of a join may come from the same tasks.
-      const parallel = edges.filter((other) => other.from === edge.from && other.to === edge.to);
-      const isJoin = /^(join|(LEFT |CROSS )?JOIN) /.test(find(edge.to)?.operator ?? "");
-      const side = isJoin && parallel.length === 2 ? (parallel[0] === edge ? "left input" : "right input") : "";
-      return arrowOf(edge.from, edge.to, edge.rate, edge.byte_rate, side || ROUTING_NAMES[edge.routing], isLive);
-    });
+  const drawn = edges.filter((edge) => !edge.quarantine && find(edge.from) && find(edge.to));
+  return drawn.flatMap((edge) => {
+    const parallel = drawn.filter((other) => other.from === edge.from && other.to === edge.to);
+    if (parallel.length > MOST_PARALLEL_ARROWS) {
+      const sum = (field: "rate" | "byte_rate") => parallel.reduce((total, each) => total + each[field], 0);
+      return parallel[0] === edge ? [arrowOf(edge.from, edge.to, sum("rate"), sum("byte_rate"), `${parallel.length} edges`, isLive)] : [];
+    }
+    // Both inputs of a join may come from the same tasks.
+    const isJoin = /^(join|(LEFT |CROSS )?JOIN) /.test(find(edge.to)?.operator ?? "");
+    const side = isJoin && parallel.length === 2 ? (parallel[0] === edge ? "left input" : "right input") : "";
+    return [arrowOf(edge.from, edge.to, edge.rate, edge.byte_rate, side || ROUTING_NAMES[edge.routing], isLive)];
+  });
 }
 
 /** Any stage may send rows to this one, so it is not drawn among the others. It has a number and a task like them. */

@@ -4,8 +4,8 @@ import { useEffect, useState } from "preact/hooks";
 import { ApiError, asApiError } from "../api/client";
 import { changeJob, type GraphNode } from "../api/views";
 import { JobText } from "../components/job_text";
-import { ErrorNotice, Notice, Warnings } from "../components/notice";
-import { bytes, duration, plural, sentence } from "../format";
+import { Message, Notice, ProblemNotice, Warnings } from "../components/notice";
+import { bytes, duration, plural } from "../format";
 
 export type Change = { statements: string } & (
   | { step: "planning" }
@@ -16,6 +16,8 @@ export type Change = { statements: string } & (
 );
 
 const WARNING = "warning: ";
+// It counts the lines of the job's whole script, which are not those of the editor.
+const PLACE_IN_SCRIPT = /^\S+:\d+:\d+: /;
 const INTERRUPTED = new ApiError(0, {
   detail: "The connection was lost, so the change may or may not have been made. The list shows the views when the server is back.",
 });
@@ -83,7 +85,7 @@ const warningsIn = (lines: string[]) => lines.filter((line) => line.startsWith(W
 /** What stays as it is would bury the few lines that matter. */
 function Steps({ lines }: { lines: string[] }) {
   const kept = lines.filter((line) => line.startsWith("keep "));
-  const items = (some: string[]) => some.map((line, i) => <li key={i}>{sentence(line)}</li>);
+  const items = (some: string[]) => some.map((line, i) => <li key={i}><Message text={line} /></li>);
   return (
     <>
       <ul>{items(lines.filter((line) => !kept.includes(line) && !line.startsWith(WARNING)))}</ul>
@@ -110,7 +112,10 @@ interface ChangeProps {
 export function ChangePanel({ change, nodes, typed, onApply, onCancel }: ChangeProps) {
   if (change.step === "planning") return <p class="muted">Planning the change…</p>;
   if (change.step === "applying") return <Progress nodes={nodes} />;
-  if (change.step === "failed") return <ErrorNotice error={change.error} />;
+  if (change.step === "failed") {
+    const { problem } = change.error;
+    return <ProblemNotice problem={{ ...problem, detail: problem.detail.replace(PLACE_IN_SCRIPT, "") }} />;
+  }
   if (change.step === "done") {
     return (
       <>

@@ -34,6 +34,7 @@ interface NodeDetailsProps {
 export function NodeDetails({ job, node, onEdit, onPlan }: NodeDetailsProps) {
   const asOwner = useAsOwner();
   const { name, sql, columns = [] } = node;
+  const hasChart = isServed(node) && node.status !== "failed";
   const drop = dropOf(node);
   const problem = node.error ?? node.cause;
   const query = isServed(node) ? allRowsOf(name) : (isInput(node) || isView(node)) && asOwner && firstQueryOf(node);
@@ -51,8 +52,8 @@ export function NodeDetails({ job, node, onEdit, onPlan }: NodeDetailsProps) {
   );
   return (
     <>
-      {isServed(node) && <ViewChart job={job} node={node} />}
-      <Card title={isServed(node) ? "Definition" : name} note={note} tools={tools}>
+      {hasChart && <ViewChart job={job} node={node} />}
+      <Card title={hasChart ? "Definition" : name} note={note} tools={tools}>
         {problem && (
           <Notice tone={node.error ? "error" : "warning"}>
             <Message text={problem} />
@@ -73,7 +74,7 @@ export function NodeDetails({ job, node, onEdit, onPlan }: NodeDetailsProps) {
               ))}
             </ul>
           )}
-          {query && !isServed(node) && <p class="muted">To see its rows in a chart, write a query on it and select Create view.</p>}
+          {query && !isServed(node) && <p class="muted">To chart its rows, make a view of a query on it. Select Query for an example.</p>}
         </div>
       </Card>
     </>

@@ -35,10 +35,8 @@ export function SqlEditor({ text, nodes, inputRef, changes, onText, onRun, onCha
 
   const commit = async (sent: string) => {
     const isOfQuery = sent === viewOf(text, name, replaces);
-    const isDone = await apply(sent);
-    // An error's position and advice refer to the statement, so the editor shows that.
-    if (inputRef.current?.value === text && (isOfQuery || (isDone && sent === statements))) onText(isDone ? "" : sent);
-    if (!isDone) return;
+    if (!(await apply(sent))) return;
+    if (inputRef.current?.value === text && (isOfQuery || sent === statements)) onText("");
     setTypedName("");
     onChanged(isOfQuery ? name : undefined);
   };

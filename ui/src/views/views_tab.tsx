@@ -6,7 +6,7 @@ import { type GraphNode, isServed, type ViewGraph } from "../api/views";
 import { Filter, matches } from "../components/display";
 import { Loaded } from "../components/notice";
 import { typeInto } from "../editor/column_list";
-import { compact } from "../format";
+import { compact, rate } from "../format";
 import { href, navigate } from "../router";
 import { useChange } from "./change";
 import { NodeDetails } from "./node_details";
@@ -43,7 +43,7 @@ function NodeList({ job, nodes, selected, onSelect }: { job: string; nodes: Grap
             <a key={node.id} href={href("jobs", job, "views", node.name)} title={node.name} aria-current={node === selected} onClick={onSelect}>
               <span>{node.name}</span>
               {HEALTHY.includes(node.status) && !node.rebuilding ? (
-                <span class="muted">{node.rows !== undefined && compact(node.rows)}</span>
+                <span class="muted">{isServed(node) ? node.rows !== undefined && compact(node.rows) : node.rate !== undefined && rate(node.rate)}</span>
               ) : (
                 <NodeStatus node={node} />
               )}
