@@ -18,11 +18,12 @@ export interface Arrow {
 
 // A graph that is too wide shrinks to this scale, and then scrolls.
 const LEAST_SCALE = 0.78;
+const NARROW_PX = 760;
 
-/** The data flows to the right, or downwards if only that fits. */
+/** The data flows to the right, or downwards in a narrow window if that fits better. */
 function fitted(shape: Shape, room: number): Placement {
   const rightward = place(shape, false);
-  if (rightward.width * LEAST_SCALE <= room) return rightward;
+  if (room >= NARROW_PX || rightward.width * LEAST_SCALE <= room) return rightward;
   const downward = place(shape, true);
   return downward.width < rightward.width ? downward : rightward;
 }

@@ -95,8 +95,8 @@ export type Action = "stop" | "resume" | "rescale";
 
 interface ActionsProps {
   metrics: JobMetrics;
-  /** The job as its author wrote it. */
-  text: string;
+  /** The job as its author wrote it, if that is known. */
+  text?: string;
   open?: Action;
   setOpen: (action?: Action) => void;
 }
@@ -107,7 +107,7 @@ export function Actions({ metrics: { job, stages }, text, open, setOpen }: Actio
   const dialog = { job, onClose: () => setOpen(undefined) };
   return (
     <div class="tools">
-      <button onClick={() => openInEditor(text)}>Copy to editor</button>
+      {text !== undefined && <button onClick={() => openInEditor(text)}>Copy to editor</button>}
       {!read_only && !hasEnded(job) && rescalable.length > 0 && <button onClick={() => setOpen("rescale")}>Rescale</button>}
       {!read_only && !hasEnded(job) && <button onClick={() => setOpen("stop")}>Stop</button>}
       {!read_only && job.resumable_until && (

@@ -153,7 +153,7 @@ function JobDetails({ id, metrics, tab, item }: JobViewProps & { metrics: Snapsh
           <StateBadge state={job.state} />
           {job.changing && <span class="badge info">changing</span>}
           <span class="muted summary">{summaryOf(job).join(" · ")}</span>
-          {!single_job && <Actions metrics={metrics} text={query ?? job.text} open={action} setOpen={setAction} />}
+          {!single_job && <Actions metrics={metrics} text={query ?? (showsText ? job.text : undefined)} open={action} setOpen={setAction} />}
         </header>
         {showsText && (
           <pre class="job-text" aria-label={(query ?? job.sql) ? "Query" : undefined}>

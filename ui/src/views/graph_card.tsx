@@ -5,10 +5,10 @@ import { Diagram } from "../components/diagram";
 import { Card } from "../components/display";
 import { Empty, Loaded } from "../components/notice";
 import { href } from "../router";
-import { figuresOf, isInput, isView, NodeStatus } from "./node_facts";
+import { figuresOf, isInput, isView, NodeStatus, problemOf } from "./node_facts";
 
 function NodeBox({ job, node }: { job: string; node: GraphNode }) {
-  const problem = node.error ?? node.cause;
+  const problem = problemOf(node);
   const role = isInput(node) ? "input" : isView(node) ? "view" : "sink";
   return (
     <a class={`node is-${role} ${node.error ? "failing" : ""}`} href={href("jobs", job, "views", node.name)} title={node.name}>

@@ -5,7 +5,7 @@ import { Card } from "../components/display";
 import { JobText } from "../components/job_text";
 import { Loaded, Message, Notice } from "../components/notice";
 import { useAsOwner } from "../session";
-import { figuresOf, isInput, isView, NodeStatus } from "./node_facts";
+import { figuresOf, isView, NodeStatus, problemOf } from "./node_facts";
 import { ResultCard } from "./result_card";
 import { allRowsOf, asReplacement, chartQueryOf, dropOf, firstQueryOf } from "./statements";
 
@@ -36,8 +36,8 @@ export function NodeDetails({ job, node, onEdit, onPlan }: NodeDetailsProps) {
   const { name, sql, columns = [] } = node;
   const hasChart = isServed(node) && node.status !== "failed";
   const drop = dropOf(node);
-  const problem = node.error ?? node.cause;
-  const query = isServed(node) ? allRowsOf(name) : (isInput(node) || isView(node)) && asOwner && firstQueryOf(node);
+  const problem = problemOf(node);
+  const query = isServed(node) ? allRowsOf(name) : (node.kind === "table" || isView(node)) && asOwner && firstQueryOf(node);
   const tools = (
     <>
       {query && <button onClick={() => onEdit(query)}>Query</button>}

@@ -7,6 +7,9 @@ import { fillText } from "./change";
 export const isInput = ({ kind }: GraphNode) => kind === "table" || kind === "source";
 export const isView = ({ kind }: GraphNode) => kind.endsWith("view");
 
+/** A new view has no status for a moment, which is no problem. */
+export const problemOf = ({ error, cause, status }: GraphNode) => error ?? (status === "unknown" ? undefined : cause);
+
 export function NodeStatus({ node: { status, rebuilding } }: { node: GraphNode }) {
   if (rebuilding) return <StateBadge state="rebuilding" tone="info" />;
   return status && status !== "unknown" ? <StateBadge state={status} tone={status === "stopped" ? "error" : undefined} /> : null;

@@ -84,9 +84,9 @@ export function chartQueryOf(view: string, columns: RowColumn[]): string {
   return `${allRowsOf(view)} ${columns.length > 1 ? `${order(0)} ` : ""}LIMIT ${OTHER_ROWS}`;
 }
 
-/** A first query on an input: its rows in each second, or their number. */
-export function firstQueryOf({ name, kind, columns = [] }: GraphNode): string {
-  const input = kind === "source" ? `'${name.replaceAll("'", "''")}'` : quotedName(name);
+/** A first query on a table: its rows in each second, or their number. */
+export function firstQueryOf({ name, columns = [] }: GraphNode): string {
+  const input = quotedName(name);
   const time = columns.find((column) => column.kind === "time");
   if (!time) return `SELECT count(*) AS total\nFROM ${input}`;
   return `SELECT date_trunc('second', ${quotedName(time.name)}) AS at, count(*) AS per_second\nFROM ${input}\nGROUP BY 1`;
