@@ -8,7 +8,7 @@ import { categories, parseTime, proposeKind, timeSeries } from "../src/charts/sh
 import { place } from "../src/components/layout";
 import { chartsIn } from "../src/dashboards/store";
 import { exactFigure } from "../src/format";
-import { asReplacement, changeIn, chartQueryOf, dropOf, proposeName, unservedInput } from "../src/views/statements";
+import { asReplacement, changeIn, chartQueryOf, createdView, dropOf, proposeName, unservedInput } from "../src/views/statements";
 
 function table(types: RowColumn["type"][], rows: Cells[]): RowTable {
   return { format: "columns", columns: types.map((type, i) => ({ name: `c${i}`, type })), rows, more: false };
@@ -52,6 +52,8 @@ void test("statements are told from queries, and rewritten for an edit", () => {
   assert.equal(asReplacement("CREATE OR REPLACE VIEW v AS FROM t"), "CREATE OR REPLACE VIEW v AS FROM t");
   assert.equal(dropOf({ id: "", kind: "view", name: 'a"; b', sql: "create\nmaterialized view x" }), 'DROP MATERIALIZED VIEW "a""; b"');
   assert.equal(dropOf({ id: "", kind: "sink", name: "file:x", sql: "COPY v TO 'file:x'" }), undefined);
+  const scripts = ["CREATE VIEW a AS FROM t; create materialized view if not exists B AS FROM a", 'CREATE OR REPLACE VIEW "C d" AS FROM t', "DROP VIEW a"];
+  assert.deepEqual(scripts.map(createdView), ["b", "C d", undefined]);
   assert.equal(proposeName("SELECT a AS b, sum(c) AS Total FROM t", ["total"]), "total_2");
   assert.equal(chartQueryOf("order", [{ name: "User", type: "time" }]), 'SELECT * FROM "order" ORDER BY "User" DESC LIMIT 300');
 });

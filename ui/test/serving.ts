@@ -213,6 +213,12 @@ export const showsAndChangesThirtyViews = (context: Context) =>
     await button(page, "Apply change").click();
     await listed(page, MARKED_NAME).waitFor({ state: "detached" });
 
+    await editor(page).fill("CREATE MATERIALIZED VIEW typed AS\nSELECT max(amount) AS most FROM sold");
+    await editor(page).press("Control+Enter");
+    await button(page, "Apply change").click();
+    await holds(card(page, "typed").locator("dd"), ["30"]);
+    assert.match(page.url(), /views\/typed$/);
+
     await listed(page, "sold").click();
     await card(page, "sold").waitFor();
     await addToDashboard(page, "Sold", "Shop");

@@ -6,7 +6,7 @@ import type { GraphNode } from "../api/views";
 import { CodeInput } from "../editor/code_input";
 import { useAsOwner } from "../session";
 import { ChangePanel, type useChange } from "./change";
-import { changeIn, proposeName, unservedInput, viewOf } from "./statements";
+import { changeIn, createdView, proposeName, unservedInput, viewOf } from "./statements";
 
 const LABELS = { label: "SQL", placeholder: "SELECT … FROM a table or a view\nor CREATE, DROP or ALTER …", describedBy: "sql-outcome" };
 const SHORTCUT = <kbd aria-hidden="true">Ctrl ↵</kbd>;
@@ -18,7 +18,7 @@ interface SqlEditorProps {
   changes: ReturnType<typeof useChange>;
   onText: (text: string) => void;
   onRun: () => void;
-  /** `view` is the name that the query has got, if it became a view. */
+  /** `view` is the last one that the change has created or replaced. */
   onChanged: (view?: string) => void;
 }
 
@@ -38,7 +38,7 @@ export function SqlEditor({ text, nodes, inputRef, changes, onText, onRun, onCha
     if (!(await apply(sent))) return;
     if (inputRef.current?.value === text && (isOfQuery || sent === statements)) onText("");
     setTypedName("");
-    onChanged(isOfQuery ? name : undefined);
+    onChanged(isOfQuery ? name : createdView(sent));
   };
   // A new view leaves the others as they are, so it needs no confirmation.
   const createView = () => asOwner?.(() => (replaces ? plan(viewOf(text, name, true)) : void commit(viewOf(text, name, false))));

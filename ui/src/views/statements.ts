@@ -28,6 +28,14 @@ export function changeIn(text: string): string | undefined {
   return /^(create|drop|alter)$/i.test(wordsOf(statements)[0] ?? "") ? statements : undefined;
 }
 
+/** The last view that the statements create or replace. */
+export function createdView(statements: string): string | undefined {
+  const words = wordsOf(statements);
+  const isName = (word: string, i: number) =>
+    word.toLowerCase() !== "if" && /(create|replace)( materialized)? view( if not exists)?$/i.test(words.slice(Math.max(i - 6, 0), i).join(" "));
+  return words.filter(isName).map(unquoted).at(-1);
+}
+
 /** The first input of the query whose rows the job does not keep. Only a view can read such an input. */
 export function unservedInput(query: string, nodes: GraphNode[]): string | undefined {
   const words = wordsOf(query);
