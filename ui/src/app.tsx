@@ -104,7 +104,14 @@ function View({ section, id, tab, item }: { section: string; id?: string; tab?: 
     const cause = failure instanceof Error ? failure.message : "unknown error";
     return <Notice tone="error">This view failed ({cause}). Reload the page, since the node may have been upgraded.</Notice>;
   }
-  if (views_of) return <Dashboards job={views_of} name={item} />;
+  if (views_of) {
+    return (
+      <>
+        <h1>{id ?? views_of}</h1>
+        <Dashboards job={id ?? views_of} name={item} />
+      </>
+    );
+  }
   if (single_job) return <JobView id={SINGLE_JOB} tab={tab} item={item} />;
   if (section === "cluster") return <ClusterView />;
   if (section === "new") return <EditorView />;

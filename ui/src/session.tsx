@@ -130,8 +130,8 @@ function SignInForm({ error, onToken }: { error?: ApiError; onToken: (secret: st
         <img src="ui/icon.svg" width="40" height="40" alt="" />
         <h1>Sign in to RainStorm</h1>
         <p class="muted">
-          Run <code>rainstorm ui</code> in a terminal, or paste a token from <code>rainstorm token create</code>. For the page
-          of <code>rainstorm sql --ui</code>, paste one of the passwords that it printed.
+          For a server in one process, paste a password that it printed at its start. For a cluster, run <code>rainstorm ui</code>, or
+          paste a token from <code>rainstorm token create</code>.
         </p>
         <ErrorNotice error={error} />
         <SecretField label="Token or password" value={secret} onChange={setSecret} />

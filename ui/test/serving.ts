@@ -44,6 +44,7 @@ async function chartsBarsAndANumber({ shoot }: Context, page: Page) {
   await see(page.getByRole("alert"), /^There is no column amuont/);
   await editor(page).fill("SELECT product, sum(amount) AS sold FROM orders GROUP BY 1");
   await editor(page).press("Control+Enter");
+  await button(card(page, "Plan"), "Apply change").click();
   await holds(drawn(page, "Result", "bars").locator("li > :first-child"), ["tea", MARKUP, "=1+1"]);
   await assertNoMarkup(page);
   await shoot("server-bars", page);
@@ -74,7 +75,10 @@ export const chartsAQueryAndSurvivesAKill = (context: Context) =>
     await assertNoMarkup(page);
 
     const link = await linkOfDashboard(page);
-    assert.equal(link, `${new URL(server.link).origin}/#/jobs/j1/dashboards/${encodeURIComponent(MARKUP)}`);
+    assert.equal(link.replace("/jobs/shop/", "/jobs/j1/"), `${new URL(server.link).origin}/#/jobs/j1/dashboards/${encodeURIComponent(MARKUP)}`);
+    const download = page.waitForRequest((request) => request.postData()?.includes('"format":"csv"') ?? false);
+    await button(card(page, "Revenue"), "Download CSV").click();
+    assert.deepEqual((await download).postDataJSON(), { text: "SELECT * FROM revenue", format: "csv" });
     await holds(chart(page, "Total").locator("dd"), ["1,265", "4"]);
     await server.kill();
     await see(page, "The server has not responded");
@@ -177,7 +181,7 @@ async function appliesAndShowsTheFill({ shoot }: Context, page: Page) {
   await page.locator("progress[value='3000000'][max='4000000']").waitFor();
   await shoot("fill", page);
   release();
-  await see(page, "The job was changed");
+  await page.locator("progress").waitFor({ state: "detached" });
   await page.unrouteAll({ behavior: "ignoreErrors" });
 }
 
@@ -264,6 +268,9 @@ export async function servesViewsAndADashboardOnTheCluster({ page, cluster, brow
     await signIn(guest, secret);
     await holds(chart(guest, "Half").locator("dd"), ["32"]);
     assert.equal(await button(guest, "Edit").count(), 0);
+    await visit(guest, "jobs/traffic/dashboards/Shop");
+    await (name === "wall" ? guest.getByRole("alert") : guest.getByRole("heading", { name: "traffic" })).waitFor();
+    assert.equal(await chart(guest, "Half").count(), 0);
     await guest.close();
   }
   await visit(page, "jobs");

@@ -19,11 +19,11 @@ import { type Dashboard, deleteDashboard, loadDashboards, saveDashboard, type Sa
 
 const INTERVAL_MS = 3000;
 
-function ChartCard({ job, chart: { title, query, kind }, tools }: { job: string; chart: SavedChart; tools: ComponentChildren }) {
+function ChartCard({ job, chart: { title, query, kind, csv }, tools }: { job: string; chart: SavedChart; tools: ComponentChildren }) {
   const result = useLiveQuery(job, query);
   return (
     <div class={`tile of-${kind}`}>
-      <Card title={title} note={<LiveNote result={result} />} tools={tools || <DownloadButton job={job} query={query} name={title} />}>
+      <Card title={title} note={<LiveNote result={result} />} tools={tools || <DownloadButton job={job} query={csv ?? query} name={title} />}>
         <Loaded from={result}>{(table) => <ResultChart table={table} kind={kind} label={title} isSmall />}</Loaded>
       </Card>
     </div>
@@ -54,13 +54,15 @@ function IconButton({ icon, label, onClick }: { icon: "earlier" | "later" | "edi
 
 interface BoardProps {
   job: string;
+  /** A token for the views of one job knows it by this name. */
+  jobName?: string;
   dashboard: Dashboard;
   /** The links to all dashboards. */
   children: ComponentChildren;
   onSaved: () => void;
 }
 
-function Board({ job, dashboard: { name, charts }, children, onSaved }: BoardProps) {
+function Board({ job, jobName = job, dashboard: { name, charts }, children, onSaved }: BoardProps) {
   const asOwner = useAsOwner();
   const [isEditing, setEditing] = useState(false);
   const [dialog, setDialog] = useState<"link" | "delete" | { edit: number } | { remove: number }>();
@@ -112,7 +114,7 @@ function Board({ job, dashboard: { name, charts }, children, onSaved }: BoardPro
       </div>
       {charts.length === 0 && <HowToAdd job={job} title="This dashboard has no charts" />}
       {charts.map(chartDialog)}
-      {dialog === "link" && <LinkDialog link={location.origin + location.pathname + href("jobs", job, "dashboards", name)} onClose={close} />}
+      {dialog === "link" && <LinkDialog link={location.origin + location.pathname + href("jobs", jobName, "dashboards", name)} onClose={close} />}
       {dialog === "delete" && (
         <Confirm title={`Delete ${name}?`} action="Delete" danger onConfirm={remove} onClose={close}>
           <p>Its charts are lost. The views that they read stay.</p>
@@ -138,7 +140,7 @@ function HowToAdd({ job, title }: { job: string; title: string }) {
   );
 }
 
-export function Dashboards({ job, name }: { job: string; name?: string }) {
+export function Dashboards({ job, jobName, name }: { job: string; jobName?: string; name?: string }) {
   const [version, setVersion] = useState(0);
   const polled = usePoll(job, INTERVAL_MS, (signal) => loadDashboards(job, signal), version);
   return (
@@ -155,7 +157,7 @@ export function Dashboards({ job, name }: { job: string; name?: string }) {
           </nav>
         );
         return shown ? (
-          <Board key={shown.name} job={job} dashboard={shown} onSaved={() => setVersion((before) => before + 1)}>
+          <Board key={shown.name} job={job} jobName={jobName} dashboard={shown} onSaved={() => setVersion((before) => before + 1)}>
             {links}
           </Board>
         ) : (

@@ -59,7 +59,7 @@ export function AddChartDialog({ job, chart, onClose }: { job: string; chart: Sa
 export function EditChartDialog({ chart, onSave, onClose }: { chart: SavedChart; onSave: (chart: SavedChart) => Promise<void>; onClose: () => void }) {
   const [edited, setEdited] = useState(chart);
   return (
-    <Confirm title="Edit chart" action="Save chart" onConfirm={() => onSave(edited)} onClose={onClose}>
+    <Confirm title="Edit chart" action="Save chart" onConfirm={() => onSave(edited.query === chart.query ? edited : { ...edited, csv: undefined })} onClose={onClose}>
       <TitleField title={edited.title} onChange={(title) => setEdited({ ...edited, title })} />
       <label class="field">
         Kind

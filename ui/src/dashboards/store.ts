@@ -6,6 +6,8 @@ export interface SavedChart {
   title: string;
   query: string;
   kind: ChartKind;
+  /** The query for the download, if the chart shows only a part of a view. */
+  csv?: string;
 }
 
 export interface Dashboard {
@@ -18,9 +20,10 @@ const membersOf = (value: unknown) => (typeof value === "object" && value !== nu
 /** Any client of the API may have written the document. A chart without a query is left out. */
 export function chartsIn(document: unknown): SavedChart[] {
   const { charts } = membersOf(document);
-  return (Array.isArray(charts) ? charts : []).map(membersOf).flatMap(({ title, query, kind }) => {
+  return (Array.isArray(charts) ? charts : []).map(membersOf).flatMap(({ title, query, kind, csv }) => {
     if (typeof query !== "string") return [];
-    return [{ title: typeof title === "string" ? title : "", query, kind: CHART_KINDS.find((each) => each === kind) ?? "table" }];
+    const known = CHART_KINDS.find((each) => each === kind) ?? "table";
+    return [{ title: typeof title === "string" ? title : "", query, kind: known, ...(typeof csv === "string" && { csv }) }];
   });
 }
 

@@ -72,7 +72,7 @@ function tabsOf(id: string, metrics: Snapshot, graph: Polled<ViewGraph> | undefi
   );
   return [
     ...(graph ? [{ path: "views", title: "Views", view: <ViewsTab job={id} graph={graph} name={item} /> }] : []),
-    ...(graph ? [{ path: "dashboards", title: "Dashboards", view: <Dashboards job={id} name={item} /> }] : []),
+    ...(graph ? [{ path: "dashboards", title: "Dashboards", view: <Dashboards job={id} jobName={job.name} name={item} /> }] : []),
     { path: "overview", title: "Overview", view: overview },
     ...(job.sink === "view" ? [] : [{ path: "results", title: "Results", view: <ResultsTab job={job} /> }]),
     { path: "tasks", title: "Tasks", count: hasEnded(job) ? 0 : job.tasks, view: tasks },
@@ -114,12 +114,13 @@ function Diagnosis({ job, onAction }: { job: Job; onAction?: (action: Action) =>
 function summaryOf(job: Job): string[] {
   return [
     job.name && job.job,
-    job.delivery,
+    servesViews(job) && job.delivery === "at-least-once" ? "at-least-once to its sinks" : job.delivery,
     job.wal_bytes !== undefined && `holds ${bytes(job.wal_bytes)} of WAL in PostgreSQL`,
     job.submitted_by && `submitted by ${job.submitted_by}`,
     hasEnded(job) ? `ran for ${duration(job.seconds)}, until ${moment(job.ended)}` : `started ${duration(job.seconds)} ago`,
     !job.endless && job.bytes_total > 0 && `${percent(Math.min(job.bytes_in / job.bytes_total, 1))} read`,
-    `${count(job.tuples_in)} rows in${servesViews(job) ? "" : `, ${count(job.tuples_out)} out`}`,
+    // A backfill reads rows again, so the count of a job with views would look as if they were counted twice.
+    !servesViews(job) && `${count(job.tuples_in)} rows in, ${count(job.tuples_out)} out`,
     job.resumable_until && `resumable until ${moment(job.resumable_until)}`,
   ].filter((part) => typeof part === "string");
 }

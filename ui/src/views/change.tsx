@@ -15,6 +15,7 @@ export type Change = { statements: string } & (
   | { step: "failed"; error: ApiError }
 );
 
+const SUCCESS_SHOWN_MS = 5000;
 const WARNING = "warning: ";
 // It counts the lines of the job's whole script, which are not those of the editor.
 const PLACE_IN_SCRIPT = /^\S+:\d+:\d+: /;
@@ -24,6 +25,11 @@ const INTERRUPTED = new ApiError(0, {
 
 export function useChange(job: string) {
   const [change, setChange] = useState<Change>();
+  useEffect(() => {
+    if (change?.step !== "done" || warningsIn(change.lines).length > 0) return;
+    const timer = setTimeout(() => setChange(undefined), SUCCESS_SHOWN_MS);
+    return () => clearTimeout(timer);
+  }, [change]);
   const plan = (statements: string) => {
     const planning: Change = { statements, step: "planning" };
     // The plan of a text that has been edited since must not appear.

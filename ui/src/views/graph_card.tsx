@@ -5,7 +5,7 @@ import { Diagram } from "../components/diagram";
 import { Card } from "../components/display";
 import { Empty, Loaded } from "../components/notice";
 import { href } from "../router";
-import { figuresOf, isInput, isView, NodeStatus, problemOf } from "./node_facts";
+import { figuresOf, isInput, isView, NodeStatus, passedRows, problemOf } from "./node_facts";
 
 function NodeBox({ job, node }: { job: string; node: GraphNode }) {
   const problem = problemOf(node);
@@ -17,6 +17,7 @@ function NodeBox({ job, node }: { job: string; node: GraphNode }) {
         <NodeStatus node={node} />
       </span>
       <span class="muted">{[node.kind === "materialized view" ? "view" : node.kind === "view" ? "plain view" : node.kind, figuresOf(node)].filter(Boolean).join(" · ")}</span>
+      {passedRows(node) && <span class="muted">{passedRows(node)}</span>}
       {problem && (
         <span class={`problem ${node.error ? "error" : "warning"}`} title={problem}>
           {problem}

@@ -43,7 +43,7 @@ export function ResultCard({ job, query, view }: ResultCardProps) {
   return (
     <Card title={view?.name ?? "Result"} note={<LiveNote result={result} countsRows />} tools={tools}>
       <Loaded from={result}>{(table) => <ResultChart table={table} kind={kind ?? "table"} label="Result" />}</Loaded>
-      {isAdding && kind && <AddChartDialog job={job} chart={{ title: view?.name ?? "", query, kind }} onClose={() => setAdding(false)} />}
+      {isAdding && kind && <AddChartDialog job={job} chart={{ title: view?.name ?? "", query, kind, csv: view?.allRows }} onClose={() => setAdding(false)} />}
     </Card>
   );
 }

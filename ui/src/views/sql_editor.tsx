@@ -42,7 +42,8 @@ export function SqlEditor({ text, nodes, inputRef, changes, onText, onRun, onCha
   };
   // A new view leaves the others as they are, so it needs no confirmation.
   const createView = () => asOwner?.(() => (replaces ? plan(viewOf(text, name, true)) : void commit(viewOf(text, name, false))));
-  const showPlan = () => asOwner?.(() => plan(statements ?? ""));
+  // The key that runs a query must not change the job unasked, so it shows a plan first.
+  const showPlan = () => asOwner?.(() => plan(statements ?? viewOf(text, name, replaces)));
   const run = () => {
     dismiss();
     onRun();
@@ -50,7 +51,7 @@ export function SqlEditor({ text, nodes, inputRef, changes, onText, onRun, onCha
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== "Enter" || isBlocked) return;
     if (event.target instanceof HTMLInputElement) createView();
-    else if (event.ctrlKey || event.metaKey) (statements !== undefined ? showPlan : unserved ? createView : run)();
+    else if (event.ctrlKey || event.metaKey) (statements !== undefined || unserved ? showPlan : run)();
   };
   const edit = (changed: string) => {
     dismiss();
@@ -67,7 +68,7 @@ export function SqlEditor({ text, nodes, inputRef, changes, onText, onRun, onCha
           <span class="joined">
             <input aria-label="Name of the view" placeholder={proposed} value={typedName} onInput={(event) => setTypedName(event.currentTarget.value)} />
             <button class={unserved ? "primary" : ""} disabled={isBlocked} onClick={createView}>
-              {replaces ? "Replace view" : "Create view"} {unserved && SHORTCUT}
+              {replaces ? "Replace view" : "Create view"}
             </button>
           </span>
         )}

@@ -6,11 +6,11 @@ import { type GraphNode, isServed, type ViewGraph } from "../api/views";
 import { Filter, matches } from "../components/display";
 import { Loaded } from "../components/notice";
 import { typeInto } from "../editor/column_list";
-import { compact, rate } from "../format";
+import { compact } from "../format";
 import { href, navigate } from "../router";
 import { useChange } from "./change";
 import { NodeDetails } from "./node_details";
-import { isInput, isView, NodeStatus } from "./node_facts";
+import { isInput, isView, NodeStatus, rateOf } from "./node_facts";
 import { ResultCard } from "./result_card";
 import { SqlEditor } from "./sql_editor";
 
@@ -19,7 +19,7 @@ const HEALTHY = [undefined, "current", "reading", "quiet", "unknown"];
 const GROUPS: [title: string, has: (node: GraphNode) => boolean][] = [
   ["Tables", isInput],
   ["Views", isView],
-  ["Sinks", (node) => !isInput(node) && !isView(node)],
+  ["Sinks and alerts", (node) => !isInput(node) && !isView(node)],
 ];
 
 function NodeList({ job, nodes, selected, onSelect }: { job: string; nodes: GraphNode[]; selected?: GraphNode; onSelect: () => void }) {
@@ -43,7 +43,7 @@ function NodeList({ job, nodes, selected, onSelect }: { job: string; nodes: Grap
             <a key={node.id} href={href("jobs", job, "views", node.name)} title={node.name} aria-current={node === selected} onClick={onSelect}>
               <span>{node.name}</span>
               {HEALTHY.includes(node.status) && !node.rebuilding ? (
-                <span class="muted">{isServed(node) ? node.rows !== undefined && compact(node.rows) : node.rate !== undefined && rate(node.rate)}</span>
+                <span class="muted">{isServed(node) ? node.rows !== undefined && compact(node.rows) : rateOf(node)}</span>
               ) : (
                 <NodeStatus node={node} />
               )}
