@@ -54,6 +54,7 @@ nav:
       - guides/scripts.md
       - guides/views.md
       - guides/change-views.md
+      - guides/dashboards.md
       - guides/alerts.md
       - guides/python.md
       - guides/programs.md

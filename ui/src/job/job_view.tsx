@@ -3,28 +3,31 @@ import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 
 import { get, route } from "../api/client";
-import { hasEnded, type Job, type JobMetrics, jobTitle } from "../api/jobs";
-import { usePoll } from "../api/poll";
+import { hasEnded, type Job, type JobMetrics, jobTitle, servesViews } from "../api/jobs";
+import { type Polled, usePoll } from "../api/poll";
+import { useViewGraph, type ViewGraph } from "../api/views";
 import { StateBadge } from "../components/display";
 import { JobText } from "../components/job_text";
 import { Loaded, Notice, Warnings } from "../components/notice";
+import { Dashboards } from "../dashboards/dashboards";
 import { takeSubmissionNotes } from "../editor/submit";
 import { bytes, compact, count, duration, moment, percent } from "../format";
 import { href, useTitle } from "../router";
 import { useSession } from "../session";
+import { GraphCard } from "../views/graph_card";
+import { ViewsTab } from "../views/views_tab";
 import { type Action, Actions } from "./actions";
 import { Advice } from "./advice";
 import { CommitsTab } from "./commits";
 import { appendHistory, endHistory } from "./history";
 import { FailuresTab, LogsTab } from "./logs";
-import { OverviewTab } from "./overview";
+import { Charts, StagesCard } from "./overview";
 import { Parts } from "./parts";
 import { useQuery } from "./query";
 import { RefusedTab, ResultsTab } from "./results";
 import { ScalingTab } from "./scaling";
 import { AVERAGED_SAMPLES, averageFlow, type Flow } from "./smoothing";
 import { TasksTab } from "./tasks";
-import { ViewsTab } from "./views";
 
 interface Snapshot extends JobMetrics {
   /** False if the stages are from an earlier response, because the last request failed or returned none. */
@@ -50,13 +53,29 @@ interface Tab {
   view: JSX.Element;
 }
 
-function tabsOf(metrics: Snapshot): Tab[] {
+/** `graph` is given while the job serves views. The stages then move from the overview to the tasks. */
+function tabsOf(id: string, metrics: Snapshot, graph: Polled<ViewGraph> | undefined, item: string | undefined): Tab[] {
   const { job, quarantined_rows: quarantined, late_rows: late } = metrics;
+  const stages = <StagesCard metrics={metrics} isCurrent={metrics.isCurrent} />;
+  const overview = (
+    <>
+      {graph ? <GraphCard job={id} graph={graph} /> : stages}
+      {job.parts && <Parts parts={job.parts} />}
+      {metrics.stages.length > 0 && <Charts metrics={metrics} />}
+    </>
+  );
+  const tasks = (
+    <>
+      {graph && stages}
+      <TasksTab job={job} />
+    </>
+  );
   return [
-    { path: "overview", title: "Overview", view: <OverviewTab metrics={metrics} isCurrent={metrics.isCurrent} /> },
+    ...(graph ? [{ path: "views", title: "Views", view: <ViewsTab job={id} graph={graph} name={item} /> }] : []),
+    ...(graph ? [{ path: "dashboards", title: "Dashboards", view: <Dashboards job={id} jobName={job.name} name={item} /> }] : []),
+    { path: "overview", title: "Overview", view: overview },
     ...(job.sink === "view" ? [] : [{ path: "results", title: "Results", view: <ResultsTab job={job} /> }]),
-    ...(job.sink === "view" || /> view:/.test(job.text) ? [{ path: "views", title: "Views", view: <ViewsTab job={job} /> }] : []),
-    { path: "tasks", title: "Tasks", count: hasEnded(job) ? 0 : job.tasks, view: <TasksTab job={job} /> },
+    { path: "tasks", title: "Tasks", count: hasEnded(job) ? 0 : job.tasks, view: tasks },
     { path: "scaling", title: "Scaling", needsCluster: true, view: <ScalingTab metrics={metrics} /> },
     { path: "logs", title: "Logs", needsCluster: true, view: <LogsTab job={job} /> },
     { path: "failures", title: "Failures", needsCluster: true, view: <FailuresTab job={job} /> },
@@ -95,25 +114,38 @@ function Diagnosis({ job, onAction }: { job: Job; onAction?: (action: Action) =>
 function summaryOf(job: Job): string[] {
   return [
     job.name && job.job,
-    job.delivery,
+    servesViews(job) && job.delivery === "at-least-once" ? "at-least-once to its sinks" : job.delivery,
     job.wal_bytes !== undefined && `holds ${bytes(job.wal_bytes)} of WAL in PostgreSQL`,
     job.submitted_by && `submitted by ${job.submitted_by}`,
     hasEnded(job) ? `ran for ${duration(job.seconds)}, until ${moment(job.ended)}` : `started ${duration(job.seconds)} ago`,
     !job.endless && job.bytes_total > 0 && `${percent(Math.min(job.bytes_in / job.bytes_total, 1))} read`,
-    `${count(job.tuples_in)} rows in, ${count(job.tuples_out)} out`,
+    // A backfill reads rows again, so the count of a job with views would look as if they were counted twice.
+    !servesViews(job) && `${count(job.tuples_in)} rows in, ${count(job.tuples_out)} out`,
     job.resumable_until && `resumable until ${moment(job.resumable_until)}`,
   ].filter((part) => typeof part === "string");
 }
 
-function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?: string }) {
+interface JobViewProps {
+  id: string;
+  tab?: string;
+  /** The view or the dashboard that the tab shows. */
+  item?: string;
+}
+
+function JobDetails({ id, metrics, tab, item }: JobViewProps & { metrics: Snapshot }) {
   const { single_job, read_only } = useSession();
   const { job } = metrics;
   const [action, setAction] = useState<Action>();
   const [notes] = useState(() => takeSubmissionNotes(job.job));
   const query = useQuery(job, !single_job);
   const history = useMemo(() => (hasEnded(job) ? endHistory(metrics.history) : metrics.history), [job, metrics.history]);
-  const tabs = tabsOf({ ...metrics, history }).filter(({ needsCluster }) => !(needsCluster && single_job));
+  const graph = useViewGraph(id, servesViews(job) && !hasEnded(job));
+  const tabs = tabsOf(id, { ...metrics, history }, graph, item).filter(({ needsCluster }) => !(needsCluster && single_job));
   const current = tabs.find(({ path }) => path === tab) ?? tabs[0];
+  // Each view shows its own statement, unless the job is written in verbs.
+  const showsText = !graph || (graph.data?.nodes.some(({ kind }) => kind === "materialized view") && !graph.data.nodes.some(({ sql }) => sql));
+  const needsRoom = current?.path === "views" || current?.path === "dashboards";
+  const diagnosis = <Diagnosis job={job} onAction={read_only || single_job ? undefined : setAction} />;
   return (
     <>
       <div class="job-head">
@@ -122,14 +154,16 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
           <StateBadge state={job.state} />
           {job.changing && <span class="badge info">changing</span>}
           <span class="muted summary">{summaryOf(job).join(" · ")}</span>
-          {!single_job && <Actions metrics={metrics} text={query ?? job.text} open={action} setOpen={setAction} />}
+          {!single_job && <Actions metrics={metrics} text={query ?? (showsText ? job.text : undefined)} open={action} setOpen={setAction} />}
         </header>
-        <pre class="job-text" aria-label={(query ?? job.sql) ? "Query" : undefined}>
-          <JobText text={query ?? job.sql ?? job.text} />
-        </pre>
+        {showsText && (
+          <pre class="job-text" aria-label={(query ?? job.sql) ? "Query" : undefined}>
+            <JobText text={query ?? job.sql ?? job.text} />
+          </pre>
+        )}
       </div>
       <Warnings warnings={notes} />
-      <Diagnosis job={job} onAction={read_only ? undefined : setAction} />
+      {!graph && diagnosis}
       <nav class="tabs" aria-label="Details of the job">
         {tabs.map((each) => (
           <a key={each.path} href={href("jobs", id, each.path)} aria-current={each === current ? "page" : undefined}>
@@ -138,18 +172,18 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
           </a>
         ))}
       </nav>
-      {job.parts && current?.path === "overview" && <Parts parts={job.parts} />}
+      {graph && !(needsRoom && job.why?.severity === "ok") && diagnosis}
       {current?.view}
     </>
   );
 }
 
-export function JobView({ id, tab }: { id: string; tab?: string }) {
+export function JobView({ id, tab, item }: JobViewProps) {
   const polled = usePoll<Snapshot>(id, 1000, (signal, previous) => loadSnapshot(id, signal, previous));
   useTitle(polled.data ? jobTitle(polled.data.job) : id);
   return (
     <Loaded from={polled}>
-      {(metrics) => <JobDetails id={id} metrics={polled.error ? { ...metrics, isCurrent: false } : metrics} tab={tab} />}
+      {(metrics) => <JobDetails id={id} metrics={polled.error ? { ...metrics, isCurrent: false } : metrics} tab={tab} item={item} />}
     </Loaded>
   );
 }
