@@ -109,7 +109,7 @@ bool RunSite::is_output(const std::string& path) const {
 
 Status RunSite::look_at_input(size_t number, Listed* found) {
   const SourceSpec& source = job.source_of(number);
-  if (source.is_generated()) found->files.push_back(range_file(source));
+  if (source.scheme == "range") found->files.push_back(range_file(source));
   StatusOr<std::vector<InputPath>> inputs = list_needed_inputs(job, number, directory_);
   if (!inputs.ok() && !options_.state) return inputs.status();
   found->missing = inputs.status();  // A state that has begun knows its files, and may be finished.
@@ -118,6 +118,8 @@ Status RunSite::look_at_input(size_t number, Listed* found) {
   for (const InputPath& input : found->paths) {
     found->files.push_back({absolute(input.path), input.stat});
     if (source.unbounded()) RS_RETURN_IF_ERROR(note_head(&found->files.back(), &directory_));
+    if (source.unbounded() && source.settings.contains("from") && source.settings.at("from") == kFromLatest)
+      RS_RETURN_IF_ERROR(note_end(&found->files.back(), &directory_));
     found->packed |= input.packed;
   }
   return source.is_stdin() && stdin_path_ ? look_at_stdin(found) : Ok();
