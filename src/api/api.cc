@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "api/handlers_inspection.h"
 #include "api/problem.h"
 #include "api/secrets.h"
 #include "base/check.h"
@@ -98,7 +99,8 @@ bool Api::step() {
     if (auto* asked = std::get_if<io::Asked>(&event)) serve(asked->id, &asked->request);
     if (const auto* gone = std::get_if<io::Gone>(&event)) {
       streams_.erase(gone->id);
-      late_.erase(gone->id);
+      if (const auto late = late_.find(gone->id); late != late_.end() && !outlasts_client(*late->second.reply))
+        late_.erase(late);
     }
   }
   uploads_.step();

@@ -33,8 +33,10 @@ class InspectionStream final : public BodySource {
 class InspectionReply final : public LateReply {
  public:
   enum class Body : uint8_t { kObject, kLines, kCsv };
-  InspectionReply(std::unique_ptr<Inspection> inspection, Body body)
-      : inspection_(std::move(inspection)), body_(body) {}
+  InspectionReply(std::unique_ptr<Inspection> inspection, Body body, bool may_change)
+      : inspection_(std::move(inspection)), body_(body), may_change_(may_change) {}
+
+  bool outlasts_client() const { return may_change_ && body_ == Body::kObject; }
 
   std::optional<StatusOr<ApiReply>> poll(int64_t) override {
     constexpr int kLeastStatus = 200, kLeastError = 400, kLastStatus = 599;
@@ -69,6 +71,7 @@ class InspectionReply final : public LateReply {
 
   std::unique_ptr<Inspection> inspection_;
   const Body body_;
+  const bool may_change_;
   std::string output_;
 };
 
@@ -87,7 +90,7 @@ StatusOr<ApiReply> inspect(InspectionOrder order, const ApiRequest& request, con
   if (!request.words.empty()) order.job = request.words[0];
   RS_ASSIGN_OR_RETURN(inspection, node.inspections->begin(order));
   ApiReply reply;
-  reply.late = std::make_unique<InspectionReply>(std::move(inspection), body_of_reply(order));
+  reply.late = std::make_unique<InspectionReply>(std::move(inspection), body_of_reply(order), order.may_change);
   return reply;
 }
 
@@ -193,6 +196,11 @@ StatusOr<ApiReply> post_draft_submit(const ApiRequest& request, const NodeServic
   return inspect(std::move(order), request, node);
 }
 }  // namespace
+
+bool outlasts_client(const LateReply& reply) {
+  const auto* const inspection = dynamic_cast<const InspectionReply*>(&reply);
+  return inspection != nullptr && inspection->outlasts_client();
+}
 
 std::vector<Route> with_inspection_routes(std::vector<Route> routes) {
   routes.insert(
