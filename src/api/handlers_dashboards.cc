@@ -59,6 +59,8 @@ bool is_dashboard_name(const std::string& name) {
 }
 
 StatusOr<ApiReply> order_dashboards(DashboardOrder order, const ApiRequest& request, const NodeService& node) {
+  if (node.jobs == nullptr)
+    return make_error(ErrorId::kNotYet, "this node does not run jobs", {{"next", "choose another node"}});
   if (node.dashboards == nullptr)
     return make_error(ErrorId::kNoView, "this job serves no views, so it has no dashboards",
                       {{"next", "start it with --listen PORT"}});
