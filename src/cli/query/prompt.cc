@@ -63,10 +63,10 @@ std::vector<std::string_view> split_entry(std::string_view text) {
     const std::string_view start = without_leading_comments(text);
     const bool is_command = is_prompt_command(start);
     const size_t begin = text.size() - start.size(), line_end = is_command ? text.find('\n', begin) : text.npos;
-    const std::string_view part = sql::split_statements(text.substr(0, line_end)).front();
-    parts.push_back(is_command ? part.substr(begin) : part);
-    if (part.size() == text.size() && (is_command || sql::split_statements(text).size() == 1)) return parts;
-    text.remove_prefix(part.size());
+    const std::vector<std::string_view> statements = sql::split_statements(text.substr(0, line_end));
+    parts.push_back(statements[0].substr(is_command ? begin : 0));
+    if (statements.size() == 1 && line_end == text.npos) return parts;
+    text.remove_prefix(statements[0].size());
   }
 }
 
@@ -142,15 +142,14 @@ class SqlPrompt {
       const PromptWord word = prompt_word(statement);
       if (word == PromptWord::kExit) return false;
       if (backend_.interrupts() != interrupts) break;
-      const bool is_ended = statement.ends_with(';');  // The last one of a script may end with a comment instead.
-      if (is_ended) statement.remove_suffix(1);
+      if (statement.ends_with(';')) statement.remove_suffix(1);
       statement.remove_prefix(std::min(statement.find_first_not_of(" \t\r\n"), statement.size()));
       if (word == PromptWord::kHelp)
         console_.out(help_page("sql").value_or(""));
       else if (word == PromptWord::kCommand)
         execute_command(std::string(absl::StripAsciiWhitespace(std::string(statement))));
       else if (!has_only_comments(statement))
-        execute(std::string(statement) + (is_ended ? ";" : "\n;"));
+        execute(std::string(statement) + ";");
     }
     return true;
   }
@@ -187,7 +186,7 @@ class SqlPrompt {
     if (script->text.size() > sql::kMaxScriptBytes)
       return refuse("it has more than " + bytes_text(static_cast<double>(sql::kMaxScriptBytes)));
     ++open_scripts_;
-    execute_all(script->text);
+    execute_all(script->text + "\n;");
     --open_scripts_;
   }
 

@@ -279,15 +279,20 @@ class TurnPlanner {
       if (choice_in(&tree) == nullptr) return placeholders_for(tree, skips);
       tree = with_choice_outside(std::move(tree));
     }
-    const Syntax whole = tree;
+    std::optional<Syntax> previous;  // What condition_that_decides() has said of the previous argument.
     for (size_t i = 0; i < tree.arguments.size(); ++i) {
-      std::vector<Syntax> own = skips;
-      if (i > 0 && is_case_condition(whole, i - 1) && !has_now(whole.arguments[i - 1]))
-        own.back() =
-            node_like(whole, Syntax::Kind::kCase, {own.back(), truth_like(whole, false), truth_like(whole, true)});
-      RS_ASSIGN_OR_RETURN(argument, with_placeholders(whole.arguments[i], std::move(own)));
-      tree.arguments[i] = std::move(argument);
-      if (std::optional<Syntax> decides = condition_that_decides(whole, i)) skips.push_back(*std::move(decides));
+      std::optional<Syntax> decides = condition_that_decides(tree, i);
+      if (has_now(tree.arguments[i])) {
+        std::vector<Syntax> own = skips;
+        // The result of a CASE is skipped unless its own condition is true.
+        if (previous && is_case_condition(tree, i - 1))
+          own.back() =
+              node_like(tree, Syntax::Kind::kCase, {*previous, truth_like(tree, false), truth_like(tree, true)});
+        RS_ASSIGN_OR_RETURN(argument, with_placeholders(tree.arguments[i], std::move(own)));
+        tree.arguments[i] = std::move(argument);
+      }
+      if (decides) skips.push_back(*decides);
+      previous = std::move(decides);
     }
     return tree;
   }
