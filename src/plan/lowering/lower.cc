@@ -1,4 +1,5 @@
 #include "base/rules.h"
+#include "connectors/sample/sample.h"
 #include "plan/lowering/circuits.h"
 #include "plan/plan.h"
 
@@ -290,6 +291,7 @@ class Planner {
     if (source.is_external() || source.is_generated() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
     if (source.scheme == "tail") bound.source.config = tail_config(source.settings);
+    if (sample::is_sample(source)) bound.source.config = sample::config_of(source);
     RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
     bind_table_records(job_, input, bound.files, &bound.source);
     if (!source.table || options_.cluster || is_live(source) || bound.files.empty()) return bound;
