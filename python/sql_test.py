@@ -204,7 +204,13 @@ def test_a_result_is_a_table_of_another_query(monkeypatch: pytest.MonkeyPatch) -
     for condition in ("true", "false"):
         every = sql(f"SELECT {', '.join('?' * len(values))}, {others} WHERE {condition}", values)
         again = sql("FROM every", every=every)
-        assert (again.columns, again.types, repr(again.rows())) == (every.columns, every.types, repr(every.rows()))
+        assert (again.columns, repr(again.rows())) == (every.columns, repr(every.rows()))
+        assert again.types[1:] == every.types[1:]  # That of a bare null cannot be declared.
+    Path("long.jsonl").write_text('{"n":1}\n' * 150_000 + '{"n":2.5,"new":"x"}\n')
+    with pytest.warns(QueryWarning, match="first records have no `new`"):
+        assert sql("FROM t WHERE new = 'x'", t=sql("FROM 'long.jsonl'")).rows() == [(2.5, "x")]
+    scalar = sql("SELECT to_json('s')")
+    assert sql("FROM t", t=scalar).rows() == scalar.rows()
     assert sql("SELECT count(*) FROM t", t=sql("FROM 'tail:log.jsonl' LIMIT 1")).rows() == [(1,)]
     with sql("FROM 'tail:log.jsonl'") as live, pytest.raises(ValueError, match="never ends"):
         sql("FROM t", t=live)

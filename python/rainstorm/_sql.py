@@ -261,12 +261,15 @@ class Result:
     def _define_table(self, name: str, path: Path) -> str:
         """Copies the rows to a file, and returns the statement that gives it its name."""
         self._read_to_end()
-        deque(self._records(self._spooled_blocks()), maxlen=0)  # This finds the columns that only later records have.
+        typed = [column for column in self._columns if column.can_be_declared()]
+        for records in self._records(self._spooled_blocks()):  # This also finds the columns that only later records have.
+            typed = [column for column in typed if column.can_be_declared([record.get(column.name) for record in records])]
         if not self._columns:
             raise ValueError(f"the table {name} has no columns")
         with open(path, "wb") as file:
             file.writelines(self._spooled_blocks())
-        columns = ", ".join(quoted(column.name, '"') + f" {column.sql}" * (column.kind != "any") for column in self._columns)
+        columns = ", ".join(quoted(column.name, '"') + f" {column.sql}" * (column in typed)
+                            for column in self._columns if column.name)
         table, source = quoted(name, '"'), quoted("json:" + shlex.quote(str(path)), "'")
         return f"CREATE TABLE {table} ({columns}) FROM {source};\n"
 

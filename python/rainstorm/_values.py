@@ -6,7 +6,7 @@ import datetime
 import json
 import re
 import uuid
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any, Callable
@@ -40,6 +40,20 @@ class Column:
     def described_by(description: dict[str, Any]) -> Column:
         return Column(description["name"], description["sql"], description["kind"], description["precision"],
                       description["scale"], tuple(map(Column.described_by, description["children"])))
+
+    def can_be_declared(self, values: Sequence[Any] = ()) -> bool:
+        """True if CREATE TABLE takes this type, and it then holds these values of JSON as they are."""
+        if self.kind in ("any", "null") or not all(child.can_be_declared() for child in self.children):
+            return False
+        if self.kind == "json":
+            return all(value is None or isinstance(value, (dict, list)) for value in values)
+        if self.kind.startswith(("date", "time")):  # SQL has times that Python lacks.
+            return True
+        try:
+            list(map(converter(self, strict=True), values))  # A later value may not fit a sampled type.
+        except MISFITS:
+            return False
+        return True
 
     def has_decimals(self) -> bool:
         return self.kind in ("decimal", "numeric") or any(child.has_decimals() for child in self.children)

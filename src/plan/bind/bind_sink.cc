@@ -157,8 +157,8 @@ class SinkBinder {
   Status finish_markdown() {
     RS_RETURN_IF_ERROR(check_markdown_sink(job_.sink));
     layout_.columns = builder().known_names();
-    layout_.header = markdown_header(builder().columns());
-    rows_.flush(plan_markdown_row(&builder()));
+    layout_.header = markdown_header(layout_.columns, job_.sink.options.at(kMarkdownOption));
+    rows_.flush(plan_markdown_row(with_one_decimal_mark(job_, &builder()), &builder()));
     return Ok();
   }
 

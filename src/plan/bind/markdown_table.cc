@@ -28,12 +28,6 @@ rows::Slot plan_markdown_cell(const RowColumn& column, RowBuilder* rows) {
   text.nodes.push_back({.kind = rows::Node::Kind::kCoalesce, .arguments = {escaped, escaped + 1}});
   return rows->compute(std::move(text));
 }
-
-bool holds_numbers(const RowColumn& column) {
-  if (column.declared) return column.declared->is_number();
-  return column.type == rows::Type::kInteger || column.type == rows::Type::kDecimal ||
-         column.type == rows::Type::kFloat;
-}
 }  // namespace
 
 std::string markdown_cell(std::string_view text) {
@@ -64,18 +58,19 @@ Status check_markdown_sink(const SinkSpec& sink) {
   return Ok();
 }
 
-std::string markdown_header(const std::vector<RowColumn>& columns) {
-  std::string names, rule;
-  for (const RowColumn& column : columns) {
-    absl::StrAppend(&names, "| ", markdown_cell(column.name), " ");
-    rule += holds_numbers(column) ? "|--:" : "|---";
+// The weight of rows that change follows the columns of the query.
+std::string markdown_header(const std::vector<std::string>& names, std::string_view alignments) {
+  std::string line, rule;
+  for (size_t i = 0; i < names.size(); ++i) {
+    absl::StrAppend(&line, "| ", markdown_cell(names[i]), " ");
+    rule += i < alignments.size() && alignments[i] == 'l' ? "|---" : "|--:";
   }
-  return absl::StrCat(names, "|\n", rule, "|\n");
+  return absl::StrCat(line, "|\n", rule, "|\n");
 }
 
-rows::Slot plan_markdown_row(RowBuilder* rows) {
+rows::Slot plan_markdown_row(const std::vector<RowColumn>& columns, RowBuilder* rows) {
   std::vector<rows::Expression> parts;
-  for (const RowColumn& column : std::vector(rows->columns())) {
+  for (const RowColumn& column : columns) {
     parts.push_back(markdown_constant(parts.empty() ? "| " : " | "));
     parts.push_back(rows::column_expression(plan_markdown_cell(column, rows), column.name));
   }

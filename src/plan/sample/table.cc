@@ -130,7 +130,7 @@ std::string read_option(const std::string& name, const std::string& value, Table
   if (name == "directories")
     return unless(read_directories(value, to), "none, or columns of these types: day:date,hour:bigint,zip:text");
   if (name == "order") return unless(read_orders(value, &to->syntax.orders), "the positions of each file's columns");
-  if (name == "markdown") return unless(value == "true", "true");
+  if (name == "markdown") return unless(value.find_first_not_of("lr") == value.npos, "l or r for each column");
   if (name == "types") return unless(parse_schema(value).ok(), "the types of a parquet: sink");
   if (name == "schema" || name == "reading") {
     (name == "schema" ? to->schema : to->reading) = value;

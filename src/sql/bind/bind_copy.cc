@@ -67,7 +67,8 @@ class CopyTranslation {
     if (builder_.failed()) return {};
     sink_ = *std::move(described);
     const std::string typed = sink_text(sink_);
-    if (is_markdown) sink_.options[kMarkdownOption] = "true";
+    if (is_markdown) sink_.options[kMarkdownOption] = "l";  // The alignments follow when the columns are fixed.
+    if (is_markdown && !copy_.text.text.contains("separator=")) sink_.options.erase("separator");  // That of NAME.tsv.
     read_text_options();
     read_partitions(columns);
     read_compression();
@@ -199,6 +200,10 @@ SinkSpec Binder::copy_sink(const Statement& copy, Table* table) {
     sink.options.try_emplace("separator", "comma");
   if (builder_.failed() || !translation.needs_projection()) return sink;
   table->columns = fixed_columns(*table, copy.at);
+  if (const auto markdown = sink.options.find(kMarkdownOption); markdown != sink.options.end()) {
+    markdown->second.clear();
+    for (const NamedColumn& column : table->columns) markdown->second += column.value.type.is_number() ? 'r' : 'l';
+  }
   std::vector<Output> outputs;
   for (NamedColumn& column : table->columns)
     column.value = builder_.define(translation.written_value(column), &outputs, column.name());
