@@ -32,6 +32,7 @@
 #include "plan/bind/bind_sink.h"
 #include "plan/bind/changes.h"
 #include "plan/bind/dates.h"
+#include "plan/bind/early_windows.h"
 #include "plan/query.h"
 #include "plan/sample/select_files.h"
 
@@ -551,7 +552,8 @@ class RowBinder {
       node().timed = {{planned.time}, expires || planned.verb->traits().awaits_table};
     if (!planned.verb->traits().passes_rows && !has_weights) builder().forget_time_marks();
     node().verb = planned.verb;
-    node().converter = planned.converter;
+    const bool has_views = planned.converter && job_.any_sink([](const SinkSpec& sink) { return sink.is_view(); });
+    node().converter = has_views ? keeping_closed_windows(planned.converter) : planned.converter;
     return stage.is_join() ? end_joined_input(stage) : Ok();
   }
 

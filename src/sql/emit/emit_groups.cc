@@ -188,7 +188,11 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   // A key that came again after its expiry would be joined or shown twice, so its first row must be deleted.
   const bool is_first_of_key = relation.calls.empty() && !relation.outputs.empty() && !relation.has_windows &&
                                !(expires && joined_.contains(&relation));
-  if (!relation.is_live || ends)
+  const auto is_view = [](const Sink& sink) { return sink.spec.is_view(); };
+  if (relation.is_live && ends && windows != nullptr && windows->window.options.contains("emit") &&
+      std::ranges::any_of(sinks_, is_view))
+    states_[&relation] = "the open windows, and the result of every closed one, WITHOUT BOUND";
+  else if (!relation.is_live || ends)
     states_[&relation] = relation.is_live ? kOpenWindows : "one row for each group";
   else if (expires)
     add_expiry(relation, &rows);
