@@ -37,7 +37,8 @@ class Preview:
         numeric, lines = self._numeric(), []
         for cells in [*head, ["-" * width for width in widths], *body] if widths else []:
             gaps = [" " * (width - width_of(cell)) for cell, width in zip(cells, widths)]
-            lines.append("  ".join(gap + cell if right else cell + gap for cell, gap, right in zip(cells, gaps, numeric)).rstrip())
+            padded = [gap + cell if right else cell + gap for cell, gap, right in zip(cells, gaps, numeric)]
+            lines.append("  ".join(padded).rstrip())
         return "\n".join([*lines, f"({self.summary})"])
 
     def html(self) -> str:

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "engine/source/input_slots.h"
+#include "engine/time/copied_clocks.h"
 #include "engine/time/time_paths.h"
 #include "operators/verb.h"
 
@@ -89,14 +91,19 @@ void continue_clocks(const Graph& before, const std::vector<std::optional<uint32
   const std::vector<TaskId> old_starts = group_starts(before), starts = group_starts(*after);
   RS_CHECK(origins.size() == starts.size(), "each group has an origin, or is new");
   auto old_outputs = clocked_outputs(before), outputs = clocked_outputs(*after);
+  std::set<std::tuple<TaskId, uint32_t, uint64_t>> taken;  // The clocks in use, by sender, input and set.
   for (size_t group = 0; group < starts.size(); ++group) {
     const std::optional<uint32_t> origin = origins.at(group);
     const std::vector<GroupOutput> old = origin ? old_outputs[old_starts[*origin]] : std::vector<GroupOutput>();
     for (size_t i = 0; const GroupOutput output : outputs[starts[group]]) {
-      const uint64_t planned = after->tasks[output.first.value].outputs[output.index].clock_set;
+      const OutputSpec& planned = after->tasks[output.first.value].outputs[output.index];
       const bool is_kept = i < old.size() && !reads_reused_slot(before, *after, output);
-      assign_set(output, is_kept ? before.tasks[old[i].first.value].outputs[old[i].index].clock_set : new_set(planned),
-                 after);
+      uint64_t set =
+          is_kept ? before.tasks[old[i].first.value].outputs[old[i].index].clock_set : new_set(planned.clock_set);
+      // With one clock for two stages, the first would move it past the rows that the second has yet to see.
+      if (is_kept && !taken.emplace(output.first, planned.input, set).second)
+        set = copied_clock_set(set, new_set(group));
+      assign_set(output, set, after);
       ++i;
     }
   }

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "engine/time/copied_clocks.h"
 #include "engine/time/time_paths.h"
 
 namespace rs {
@@ -138,7 +139,10 @@ Status ClockSets::apply(std::string_view bytes) {
   const auto forms = split_sets(bytes);
   if (!forms) return make_error(ErrorId::kStateDamaged, "could not read the saved watermarks");
   for (size_t index = 0; index < sets_.size(); ++index) {
-    if (const auto form = forms->find(ids_[index]); form != forms->end())
+    const auto is_original = [&](const auto& form) { return is_copy_of_clock_set(ids_[index], form.first); };
+    auto form = forms->find(ids_[index]);
+    if (form == forms->end()) form = std::ranges::find_if(*forms, is_original);
+    if (form != forms->end())
       RS_RETURN_IF_ERROR(sets_[index].apply(form->second));
     else
       sets_[index] = Clocks(*task_, ids_[index]);
