@@ -12,8 +12,8 @@
 #include "engine/source/input_slots.h"
 #include "lifecycle/kept_measures.h"
 #include "operators/ends/gate/gate.h"
+#include "operators/weighted/later_forms.h"
 #include "operators/weighted/specs.h"
-#include "operators/weighted/temporal_filter.h"
 #include "operators/window/timed_spec.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/sample/ends.h"
@@ -75,12 +75,7 @@ bool needs_temporal_level(const TaskSpec& task) {
 }
 
 // A job of an earlier revision can get such a verb by an update.
-bool has_verb_of_060(const TaskSpec& task) {
-  if (!task.fold) return false;
-  if (const auto* filter = options_of<weighted::TemporalFilter>(*task.fold)) return !filter->turns.empty();
-  const auto* converter = options_of<weighted::UpsertsToWeights>(*task.fold);
-  return converter != nullptr && converter->update_micros == weighted::UpsertsToWeights::kWholeWindow;
-}
+bool has_verb_of_060(const TaskSpec& task) { return task.fold && weighted::has_form_of_060(*task.fold); }
 
 uint32_t revision_number(const JobSpec& job, uint32_t level) {
   if (level >= kLevel060) return kCurrentRevision;

@@ -27,12 +27,12 @@
 #include "operators/aggregate/stats/plan.h"
 #include "operators/project/branch/union.h"
 #include "operators/project/where/where.h"
+#include "operators/weighted/open_windows.h"
 #include "operators/weighted/plan.h"
 #include "operators/weighted/temporal_filter.h"
 #include "plan/bind/bind_sink.h"
 #include "plan/bind/changes.h"
 #include "plan/bind/dates.h"
-#include "plan/bind/early_windows.h"
 #include "plan/query.h"
 #include "plan/sample/select_files.h"
 
@@ -553,7 +553,7 @@ class RowBinder {
     if (!planned.verb->traits().passes_rows && !has_weights) builder().forget_time_marks();
     node().verb = planned.verb;
     const bool has_views = planned.converter && job_.any_sink([](const SinkSpec& sink) { return sink.is_view(); });
-    node().converter = has_views ? keeping_closed_windows(planned.converter) : planned.converter;
+    node().converter = has_views ? weighted::keeping_closed_windows(planned.converter) : planned.converter;
     return stage.is_join() ? end_joined_input(stage) : Ok();
   }
 

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "operators/weighted/specs.h"
 #include "operators/window/timed_spec.h"
 #include "plan/plan.h"
 #include "plan/syntax/spelling.h"
@@ -46,15 +45,6 @@ void emit_early_windows(LogicalPlan* plan, LogicalNode* node) {
     return note("`" + later->text + "` needs their final results");
   node->verb = *early;
   node->output.updated_at = node->stage.text;
-}
-
-VerbPtr keeping_closed_windows(const VerbPtr& converter) {
-  const auto* const spec = converter ? options_of<weighted::UpsertsToWeights>(*converter) : nullptr;
-  if (spec == nullptr || spec->update_micros != weighted::UpsertsToWeights::kWholeWindow) return converter;
-  weighted::UpsertsToWeights keeping = *spec;
-  keeping.window_end.reset();
-  keeping.update_micros = 0;
-  return weighted::weighted_verb(std::move(keeping));
 }
 
 bool has_early_windows(const Graph& graph) {
