@@ -27,6 +27,7 @@
 #include "operators/aggregate/stats/plan.h"
 #include "operators/project/branch/union.h"
 #include "operators/project/where/where.h"
+#include "operators/weighted/open_windows.h"
 #include "operators/weighted/plan.h"
 #include "operators/weighted/temporal_filter.h"
 #include "plan/bind/bind_sink.h"
@@ -551,7 +552,8 @@ class RowBinder {
       node().timed = {{planned.time}, expires || planned.verb->traits().awaits_table};
     if (!planned.verb->traits().passes_rows && !has_weights) builder().forget_time_marks();
     node().verb = planned.verb;
-    node().converter = planned.converter;
+    const bool has_views = planned.converter && job_.any_sink([](const SinkSpec& sink) { return sink.is_view(); });
+    node().converter = has_views ? weighted::keeping_closed_windows(planned.converter) : planned.converter;
     return stage.is_join() ? end_joined_input(stage) : Ok();
   }
 
