@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "api/api.h"
@@ -16,7 +15,6 @@
 #include "io/durable_file.h"
 #include "io/real/http_server.h"  // tidy-allow(halves): it assembles the server of `run --ui`, which is never simulated.
 #include "io/real/real.h"
-#include "io/real/secret_file.h"
 
 namespace rs {
 namespace {
@@ -28,16 +26,6 @@ std::unique_ptr<io::HttpServer> make_page_server() {
   options.body_bound = Api::body_bound;
   options.wake = [] {};  // The control thread polls.
   return io::real_http_server(std::move(options));
-}
-
-// A state keeps it, so that the link and an open tab outlast the process.
-StatusOr<std::string> token_of_page(const std::optional<std::string>& state) {
-  const std::string fresh = io::new_secret(io::real_random().get());
-  if (!state) return fresh;
-  RS_ASSIGN_OR_RETURN(token, io::read_or_make_secret(*state + kPageTokenFile, fresh + "\n"));
-  absl::StripAsciiWhitespace(&token);
-  if (token.empty()) return absl::InvalidArgumentError(*state + kPageTokenFile + " is empty; remove it");
-  return std::move(token);
 }
 
 std::optional<Caller> caller_with_password(const serve::LocalServer& views, const std::string& password) {
