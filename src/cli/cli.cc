@@ -316,7 +316,8 @@ RunWatch Commands::watch(ProgressLine* line, ResultDisplay* display) {
   }
   if (invocation_.quiet) return watch;
   watch.note = [this, tell](const std::string& text) { tell(note_line(text, invocation_.json)); };
-  if (invocation_.json || !console_.may_animate()) return watch;
+  // A server often runs in the background, where a moving line would overwrite the shell's prompt.
+  if (invocation_.json || invocation_.listen || !console_.may_animate()) return watch;
   const bool data_on_terminal = invocation_.run.job.sink.is_stdout() && console_.stdout_is_terminal;
   if (!data_on_terminal) watch.progress = [line](const Progress& now) { line->show(now); };
   if (display != nullptr) watch.progress = [line, display](const Progress& now) { display->show_progress(now, line); };

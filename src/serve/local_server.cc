@@ -161,7 +161,7 @@ StatusOr<std::vector<std::string>> LocalServer::start() {
   // Scripts find the URL in the log by its scheme, so the second login is not written as one.
   return std::vector{absl::StrCat("serving views at postgresql://", kUserName, ":", encode_component(password_), "@",
                                   at_.text(), "/", encode_component(database_)),
-                     "for dashboards, this password can only read: " + read_password_};
+                     "a second password can only read: " + read_password_};
 }
 
 pgwire::Rights LocalServer::rights_of(const std::string& password) const {
