@@ -70,7 +70,11 @@ class CheckedDownload final : public FileDownload {
 };
 }  // namespace
 
+// A dashboard is written to be shown, and its queries must stay as they are.
 bool shows_jobs(std::string_view path) {
+  constexpr std::string_view kOfJob = "/api/v1/jobs/";
+  const size_t after_job = path.starts_with(kOfJob) ? path.find('/', kOfJob.size()) : path.npos;
+  if (after_job != path.npos && path.substr(after_job).starts_with("/dashboards")) return false;
   return path.starts_with("/api/v1/jobs") || path == "/api/v1/tasks" || path == "/api/v1/status";
 }
 
