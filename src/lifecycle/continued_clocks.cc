@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/variants.h"
 #include "engine/source/input_slots.h"
 #include "engine/time/copied_clocks.h"
 #include "engine/time/time_paths.h"
@@ -101,7 +102,7 @@ void continue_clocks(const Graph& before, const std::vector<std::optional<uint32
       uint64_t set =
           is_kept ? before.tasks[old[i].first.value].outputs[old[i].index].clock_set : new_set(planned.clock_set);
       // With one clock for two stages, the first would move it past the rows that the second has yet to see.
-      if (is_kept && !taken.emplace(output.first, planned.input, set).second)
+      if (is_kept && !taken.emplace(output.first, planned.input, set).second && !broken(Variant::kBranchesShareClocks))
         set = copied_clock_set(set, new_set(group));
       assign_set(output, set, after);
       ++i;
