@@ -101,7 +101,7 @@ struct TaskCounters {
   TimeGauge time;            // A task that has clocks sets it after recovery and at the end of each epoch.
   Counter quarantined_rows;  // Sent to the quarantine by this incarnation, not counting late rows.
   CommitCounters commits;
-  std::vector<OutputCounters> outputs;  // One for each OutputSpec; in a source, then one for each input. It never grows.
+  std::vector<OutputCounters> outputs;  // One for each OutputSpec, and in a source each input. Its size is fixed.
   SymptomGauge symptoms;
 };
 }  // namespace rs
