@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/rules.h"
+#include "connectors/alert.h"
 #include "connectors/changes.h"
 #include "connectors/postgres/described_rows.h"
 #include "operators/ends/flatten/flatten.h"
@@ -112,7 +113,9 @@ class SinkBinder {
     if ((sink_takes_rows() || rows_.has_signs) && job_.rules().spells_non_finite_keys)
       spell_non_finite_keys(*key, &builder());
     const bool has_schema = job_.sink.is_external() && job_.rules().has_message_formats;
-    if (sink_has_key() || has_schema) {
+    if (is_alert(job_.sink)) {  // Its messages have no fixed columns, so a new query can change them while some wait.
+      if (job_.sink.is_external()) layout_.table_shape = encode_table_shape({.open = true, .key = *key});
+    } else if (sink_has_key() || has_schema) {
       TableShape shape = table_shape_of(builder(), *key);
       shape.has_signs = rows_.has_signs;
       if (has_schema) shape.schema = schema_text(known_columns(builder()));
