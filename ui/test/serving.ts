@@ -77,7 +77,7 @@ export const chartsAQueryAndSurvivesAKill = (context: Context) =>
     const link = await linkOfDashboard(page);
     assert.equal(link.replace("/jobs/shop/", "/jobs/j1/"), `${new URL(server.link).origin}/#/jobs/j1/dashboards/${encodeURIComponent(MARKUP)}`);
     const download = page.waitForRequest((request) => request.postData()?.includes('"format":"csv"') ?? false);
-    await button(card(page, "Revenue"), "Download CSV").click();
+    await Promise.all([page.waitForEvent("download"), button(card(page, "Revenue"), "Download CSV").click()]);
     assert.deepEqual((await download).postDataJSON(), { text: "SELECT * FROM revenue", format: "csv" });
     await holds(chart(page, "Total").locator("dd"), ["1,265", "4"]);
     await server.kill();
