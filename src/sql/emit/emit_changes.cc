@@ -38,7 +38,7 @@ SinkSpec with_alert_key(const Sink& sink, PlanBuilder* builder) {
     };
     if (std::ranges::any_of(in_dependency_order({sink.relation}), is_ranking))
       builder->fail(sink.at, "the alert " + alert_name(spec) + " needs the columns that identify a row",
-                    "add KEY (COLUMN, ...) before TO; to treat all rows as one, write alert_key=none after the sink");
+                    "add KEY (COLUMN, ...) before TO, with the columns that tell one row from another");
     spec.settings[kAlertKeySetting] = kNoAlertKey;
   } else if (const std::string key = key_columns(sink, *builder->rules); !key.empty() && key != kNoAlertKey) {
     const std::set<std::string> sorted = absl::StrSplit(key, ',');  // A new query may have them in another order.
