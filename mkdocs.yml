@@ -55,6 +55,7 @@ nav:
       - guides/views.md
       - guides/change-views.md
       - guides/dashboards.md
+      - guides/tables.md
       - guides/alerts.md
       - guides/python.md
       - guides/programs.md

@@ -922,7 +922,7 @@ paths:
                 text: { type: string, maxLength: 65536 }
                 rows: { type: integer, minimum: 1, maximum: 10000 }
                 format: { type: string, enum: [csv], description: "instead of `rows`: all rows with a header, up to 32 MiB; formulas are guarded as by a csv: sink" }
-                may_change: { type: boolean, default: false, description: "allow CREATE, ALTER and DROP, and EXPLAIN of them, if the token has no restrictions; the response waits until new views are filled" }
+                may_change: { type: boolean, default: false, description: "allow CREATE, ALTER and DROP, EXPLAIN of them, and one transaction of INSERT, UPDATE and DELETE, if the token has no restrictions; the response waits until new views are filled" }
       responses:
         "200":
           description: the rows, all of one epoch
@@ -1222,8 +1222,9 @@ components:
             name: { type: string, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", description: "usable in place of the id; it must not look like one, or be ls, rm or kill" }
             request_id: { type: string, pattern: "^[A-Za-z0-9-]{1,64}$", description: "a random string, such as a UUID, that makes the request safe to repeat" }
             fresh: { type: boolean, default: false, description: "with name: replace the job that has the name, and start over" }
+            accept_loss: { type: boolean, default: false, description: "with fresh: discard the rows that clients have written to the tables of that job" }
             overwrite: { type: boolean, default: false, description: "with fresh: replace an output that is not empty" }
-            keep_state_ms: { type: integer, minimum: 0, description: "how long the job can be resumed after it fails or is stopped; 0 means 7 days" }
+            keep_state_ms: { type: integer, minimum: 0, description: "how long the job can be resumed after it fails or is stopped; 0 means 7 days, or ten years if clients write its tables" }
             marks: { type: array, minItems: 2, maxItems: 2, items: { type: integer, minimum: 0 }, description: "low and high autoscaling thresholds, in tuples per second per task; they apply to stages with a range of tasks, and to all stages of a classic job" }
             from_snapshot: { type: string, description: "the HyDFS file with which `submit --from-snapshot` describes its upload" }
             snapshot_every_ms: { type: integer, minimum: 1000 }

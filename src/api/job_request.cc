@@ -35,8 +35,9 @@ std::vector<std::string_view> fields_of(Kind kind) {
     fields.insert(fields.end(), {"text", "typed", "classic", "exactly_once", "emit_changes", "rate", "compresses",
                                  "query", "definition", "typed_definition"});
   if (kind == Kind::kSubmit)
-    fields.insert(fields.end(), {"marks", "dry_run", "name", "request_id", "fresh", "overwrite", "keep_state_ms",
-                                 "from_snapshot", "snapshot_every_ms", "snapshot_to", "snapshot_keep", "submitted_by"});
+    fields.insert(fields.end(),
+                  {"marks", "dry_run", "name", "request_id", "fresh", "overwrite", "keep_state_ms", "from_snapshot",
+                   "snapshot_every_ms", "snapshot_to", "snapshot_keep", "submitted_by", "accept_loss"});
   else
     fields.emplace_back("skip_missing");
   if (kind == Kind::kUpdate)

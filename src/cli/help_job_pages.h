@@ -35,6 +35,7 @@ has finished. The name works wherever an id does.
   --fresh                replace the job of that name, and start over; if it is
                          still running, stop it first
   --overwrite            with --fresh, replace an output that is not empty
+  --accept-loss          with --fresh, discard the rows that clients wrote
   --detach               print the job's id and exit
   --format FORM          print a query's rows as table, csv, tsv, json or
                          markdown (see rainstorm help sql)

@@ -60,7 +60,8 @@ It accepts the options of `resume` (rainstorm help resume), and:
   -n, --plan        print what would change, and how many rows that reads
   --from-now        start new results without the rows that are not kept
   --replay          read the sources of those rows again instead
-  --accept-loss     let other views and sinks lose or change their history
+  --accept-loss     let other views and sinks lose or change their history,
+                    and discard the rows of tables that clients write
   --edit            the argument has CREATE, ALTER or DROP for its script
   --detach          do not wait until new views are shown and filled
   --cancel          give up an update that has not taken effect

@@ -38,6 +38,7 @@ failure, the same command resumes where the job stopped.
                     contains a slash (see rainstorm help state)
   --fresh           discard the state and its local output, and start over;
                     output already written to a cluster stays there
+  --accept-loss     with --fresh or --update, discard rows that clients wrote
   --update          change the state's job, keeping its positions and state; see
                     rainstorm help update, also for --from-now and --replay
   --skip-missing    continue after removed input, a lost slot or Kafka commits

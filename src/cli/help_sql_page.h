@@ -15,7 +15,8 @@ statements in the dialect of DuckDB and PostgreSQL, separated by semicolons:
                                file, or any source followed by any verbs
   COPY (SELECT ...) TO 'SINK'  write rows; each COPY is one sink of the job
   CREATE TABLE name (columns) FROM 'SOURCE'
-                               name a source, and declare its types
+                               name a source, and declare its types; without
+                               FROM, clients of the served job write its rows
   CREATE VIEW name AS SELECT ...
   DESCRIBE 'SOURCE'            list the columns and types of a source or a query
   SHOW TABLES                  list the tables and views

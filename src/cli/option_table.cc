@@ -57,7 +57,7 @@ constexpr OptionRow kOptionTable[] = {
     {"--update", kFlag, &Typed::update, "run", ""},
     {"--from-now", kFlag, &Typed::from_now, "run", "update"},
     {"--replay", kFlag, &Typed::replay, "run", "update"},
-    {"--accept-loss", kFlag, &Typed::accept_loss, "run", "update"},
+    {"--accept-loss", kFlag, &Typed::accept_loss, "run", "submit,update"},
     {"--edit", kFlag, &Typed::edit, "", "update"},
     {"--cancel", kFlag, &Typed::cancel, "", "update"},
     {"--skip-missing", kFlag, &Typed::skip_missing, "run", "resume,update"},

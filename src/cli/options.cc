@@ -333,7 +333,7 @@ Status read_listen(const CommandOptions& raw, Invocation* to) {
 
 Status check_resumption(const CommandOptions& raw, const RunOptions& run) {
   const std::string choice = raw.replay ? "--replay" : raw.from_now ? "--from-now" : "--accept-loss";
-  if (!raw.update && (raw.from_now || raw.replay || raw.accept_loss))
+  if (!raw.update && (raw.from_now || raw.replay || (raw.accept_loss && !raw.fresh)))
     return make_error(ErrorId::kOptionClash, choice + " requires --update", {{"next", "add --update, or omit it"}});
   if (!raw.update && !raw.skip_missing) return Ok();
   const std::string option = raw.update ? "--update" : "--skip-missing";

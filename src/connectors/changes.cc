@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "connectors/alert.h"
+#include "connectors/table/table.h"
 #include "format/data_type.h"
 
 namespace rs {
@@ -80,7 +81,8 @@ std::span<const Setting> change_settings(bool of_sink) {
 bool has_change_messages(const SourceAddress& source) {
   const SourceConnector& connector = source.connector();
   const ChangeFormat format = change_format_of(source.settings);
-  return connector.gives_rows ? format != ChangeFormat::kEvents
-                              : connector.has_messages && format > ChangeFormat::kWeights;
+  return connector.gives_rows
+             ? format != ChangeFormat::kEvents
+             : (connector.has_messages || table::is_written(source)) && format > ChangeFormat::kWeights;
 }
 }  // namespace rs

@@ -64,7 +64,7 @@ enum class Location {
   kLocal,     // Paths of the machine on which the command runs.
   kCluster,   // Names that the storage protocol reaches, from `run` and from `submit`.
   kExternal,  // URLs of other systems (external/external.h). The name or path is what follows the colon: "//HOST/PATH".
-  kGenerated,  // Nowhere: each task computes the lines that it reads. Only a source has it (range/range.h).
+  kGenerated,  // Nowhere: the source task computes the lines (range/, sample/), or gets them from clients (table/).
   kJob,        // In a task of the job itself. Only the sink view: has it.
 };
 

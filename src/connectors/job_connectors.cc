@@ -11,6 +11,8 @@
 #include "connectors/joined_source.h"
 #include "connectors/registry.h"
 #include "connectors/stream/keyed_sink.h"
+#include "connectors/table/table.h"
+#include "connectors/table/table_source.h"
 #include "connectors/table_shape.h"
 #include "engine/time/time_paths.h"
 
@@ -72,6 +74,7 @@ std::unique_ptr<Source> JobConnectors::open_input(const SourceContext& context) 
   // A table that was followed may still hold the position of the others that share its replication slot.
   if (source.is_dropped && !(connector->gives_rows && source.endless)) return std::make_unique<EmptySource>(false);
   if (cluster_.open_endless && source.endless) return cluster_.open_endless(context);
+  if (table::is_written(source)) return table::open_table_source(context, cluster_.open_commit_port);
   if (connector->external != nullptr) {
     RS_CHECK(cluster_.external.threads != nullptr, "the job can reach other systems");
     ExternalEnd end = decode_end(context.graph.source.config).value();

@@ -9,6 +9,7 @@
 #include "connectors/connector.h"
 #include "connectors/external/external.h"
 #include "connectors/stream/shipper.h"
+#include "connectors/table/commit_port.h"
 #include "engine/task/transport.h"
 
 namespace rs {
@@ -26,6 +27,7 @@ struct ClusterAccess {
   bool one_writer = false;  // In one process, the sink keeps its writer and its token in all layouts.
   // For `rainstorm test`: opens each endless input in place of its connector.
   std::function<std::unique_ptr<Source>(const SourceContext&)> open_endless = nullptr;
+  table::OpenCommitPort open_commit_port = nullptr;  // For the tables that clients write.
 };
 
 class JobConnectors final : public Connectors, public SinkStore {

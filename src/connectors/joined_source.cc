@@ -288,7 +288,8 @@ StatusOr<Offer> JoinedSource::poll_input(size_t index, const Demand& demand) {
   Demand own{.bytes = demand.bytes,
              .lines = input.source->is_within_batch() ? demand.lines : std::min(demand.lines, input.state.lines_left),
              .reader = (demand.reader + readers - index % readers) % readers,  // See reader_of_file().
-             .number = next_number_};
+             .number = next_number_,
+             .epoch = demand.epoch};
   if (demand.watermark_of && input.has_clocks)
     own.watermark_of = [&demand, index](uint32_t, uint64_t id) {
       return demand.watermark_of(static_cast<uint32_t>(index), joined_id(index, id));

@@ -17,8 +17,9 @@ void keep_state(const JobRecord& running, bool older_nodes, JobRecord* ended) {
   RS_CHECK(!has_ended(running.state) && !running.kept, "the job was running until now");
   RS_CHECK(ended->state == JobState::kFailed || ended->state == JobState::kCanceled, "a finished job is final");
   if (older_nodes && !needs_current_release(running)) return;
-  const uint64_t ms =
-      running.keep_state_ms == 0 ? kDefaultKeepStateMs : std::min(running.keep_state_ms, kLongestKeepStateMs);
+  const uint64_t ms = running.keep_state_ms == 0
+                          ? (has_written_tables(running) ? kLongestKeepStateMs : kDefaultKeepStateMs)
+                          : std::min(running.keep_state_ms, kLongestKeepStateMs);
   ended->kept = KeptState{.until_wall_ns = ended->ended_wall_ns + static_cast<int64_t>(ms) * kMillisecond,
                           .draining = running.state == JobState::kDraining,
                           .former_tuples_out = running.totals.tuples_out};

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "connectors/table/table.h"
 
 namespace rs {
 namespace {
@@ -175,6 +176,10 @@ bool abandon_update(JobRecord* record, std::string_view why) {
   record->fills_behind.reset();
   record->failed_update = why.substr(0, kMostRecordText);
   return true;
+}
+
+bool has_written_tables(const JobRecord& record) {
+  return record.facts && std::ranges::contains(record.facts->sources, table::kScheme);
 }
 
 const InPlaceFill* in_place_fill(const JobRecord& record) {

@@ -132,6 +132,7 @@ bool change_layout(JobRecord* record, const NextLayout& next);
 // it. Returns false if there is no such update.
 bool abandon_update(JobRecord* record, std::string_view why);
 
+bool has_written_tables(const JobRecord& record);           // Its state is then the only place of their rows (W5).
 const InPlaceFill* in_place_fill(const JobRecord& record);  // It is null unless the job runs, and so does that filler.
 bool fills_beside(const JobRecord& record);                 // There is such a fill, and it has not caught up.
 

@@ -2,10 +2,11 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/table/table.h"
 
 namespace rs {
 namespace {
-Status needs_state(const char* why, const char* next = "add --state NAME") {
+Status needs_state(std::string_view why, const char* next = "add --state NAME") {
   return make_error(ErrorId::kNeedsState, why, {{"next", next}});
 }
 
@@ -13,6 +14,10 @@ Status check_without_state(const RunOptions& options) {
   if (options.job.unbounded() && options.job.any_sink(&SinkSpec::is_local_file))
     return needs_state(
         "writing an unbounded input to a file requires --state, because the output is committed incrementally");
+  for (size_t input = 0; input < options.job.inputs(); ++input)
+    if (const SourceSpec& source = options.job.source_of(input); table::is_written(source))
+      return needs_state("the table " + source.paths.at(0).text +
+                         " has no source, so it needs --state to keep its rows");
   if (options.fresh) return needs_state("--fresh requires --state", "omit --fresh, or add --state NAME");
   if (options.stdin_resend) return needs_state("--stdin=resend requires --state", "omit --stdin, or add --state NAME");
   return Ok();

@@ -9,6 +9,7 @@
 #include "connectors/stream/shipper.h"
 #include "embedded/cluster_queue.h"
 #include "embedded/embedded.h"
+#include "embedded/local_commit_port.h"
 #include "embedded/run_snapshot.h"
 #include "engine/time/time_paths.h"
 #include "io/real/call_threads.h"
@@ -160,7 +161,8 @@ ClusterAccess ClusterEnds::access(StorageClient* storage, io::CallThreads* threa
           .external = threads != nullptr ? own_access(threads) : ExternalAccess(),
           .clock = &clock_,
           .layout = record.layout,
-          .one_writer = true};
+          .one_writer = true,
+          .open_commit_port = options_.view_directory.empty() ? nullptr : local_commit_port(options_.view_directory)};
 }
 
 void ClusterEnds::close_writer(const SinkSpecPhysical& sink, uint64_t job_id) {

@@ -245,6 +245,7 @@ class EmbeddedRun {
   }
 
   Status resume_or_record_job() {
+    if (options_.fresh && !options_.accepts_loss) RS_RETURN_IF_ERROR(check_no_written_rows(state_->job()));
     RS_RETURN_IF_ERROR(outputs_.lock());
     if (options_.fresh) RS_RETURN_IF_ERROR(outputs_.give_up(state_));
     RS_ASSIGN_OR_RETURN(record, state_->job());
@@ -458,7 +459,8 @@ class EmbeddedRun {
                                std::bind_front(&RunInputs::remaining, &inputs_),
                                inputs_.listed_again(),
                                wall_ns,
-                               options_.former_names};
+                               options_.former_names,
+                               options_.is_edit};
     RS_RETURN_IF_ERROR(plan_next_job(change));
     if (!next_->change.replayed.empty()) {
       RS_RETURN_IF_ERROR(inputs_.begin_replay(next_->change.replayed, wall_ns, &job));

@@ -66,6 +66,7 @@ struct RunOptions {
   History history = History::kAsk;  // Of an update.
   bool accepts_loss = false;        // It may lose the history of views and sinks that it does not name.
   FormerNames former_names = {};
+  bool is_edit = false;              // See ChangeOptions.
   io::Children* children = nullptr;  // If it is set, it starts the programs, because the process has other threads.
   HeldState* held_state = nullptr;   // If it is set, it outlasts this run, and `children` must be set too.
 };

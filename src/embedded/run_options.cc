@@ -5,11 +5,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "connectors/table/table.h"
 #include "embedded/run_programs.h"
 #include "io/out_of_memory.h"
 #include "io/real/cgroup.h"
 #include "io/real/signals.h"
 #include "plan/released/known_faults.h"
+#include "plan/stored/stored_plan.h"
 
 namespace rs {
 bool has_caught_signal() { return io::caught_signals() > 0; }
@@ -39,6 +41,14 @@ Status check_same_options(const RunOptions& options, const StateJob& record, con
   if (record.quarantine == quarantine) return updates ? Ok() : check_same_bound(options, record);
   return differs(!record.quarantine.empty(),
                  "--on-error quarantine:" + (record.quarantine.empty() ? quarantine : record.quarantine));
+}
+
+// A damaged state must not prevent a fresh start.
+Status check_no_written_rows(const StatusOr<std::optional<StateJob>>& record) {
+  const StatusOr<StoredPlan> stored = decode_plan(record.value_or(std::nullopt).value_or(StateJob()).plan);
+  const std::vector<std::string> tables =
+      stored.ok() ? table::written_tables(stored->graph) : std::vector<std::string>();
+  return tables.empty() ? Ok() : table::rows_would_be_lost(tables, "--fresh");
 }
 
 Status check_same_bound(const RunOptions& options, const StateJob& record) {

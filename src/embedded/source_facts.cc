@@ -8,6 +8,7 @@
 #include "codecs/statistics.h"
 #include "connectors/range/range.h"
 #include "connectors/sample/sample.h"
+#include "connectors/table/table.h"
 #include "embedded/run_table.h"
 #include "embedded/sample_statistics.h"
 #include "format/packing.h"
@@ -106,6 +107,7 @@ StatusOr<InputSize> inspect_fixed_files(size_t input, io::Directory* files, JobS
 }
 
 InputSize generated_size(const SourceSpec& source) {
+  if (table::is_written(source)) return {};
   if (sample::is_sample(source)) return {sample::count_of(source) * sample::kEventBytes, sample::count_of(source)};
   return {range_file(source).at_start.size, range_count(source)};
 }
@@ -127,7 +129,7 @@ StatusOr<InputSize> remote_size(size_t input, const SourceSpec& source, ClusterE
 StatusOr<InputSize> inspect_input(size_t input, const InspectionDeps& deps, JobSpec* job) {
   RS_CHECK(input < job->inputs(), "the job has this input");
   SourceSpec& source = job->source_of(input);
-  if (sample::is_sample(source)) {
+  if (sample::is_sample(source) || table::is_written(source)) {
     RS_ASSIGN_OR_RETURN(table, recognize_generated(input_job(*job, input)));
     source.table = std::move(table);
   }

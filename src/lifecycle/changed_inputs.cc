@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "base/time.h"
+#include "connectors/table/table.h"
 #include "engine/source/input_slots.h"
 #include "lifecycle/reused_slots.h"
 #include "operators/ends/rows/rows.h"
@@ -34,6 +35,26 @@ std::string name_of_slot(const ComparedJob& job, uint32_t slot) {
   for (size_t input = 0; input < job.graph.inputs(); ++input)
     if (slot_of_input(job.graph, input) == slot) return input_name(job.identity, input);
   return "an input";
+}
+
+Status check_written_tables_stay(const Graph& before, const std::set<uint32_t>& replayed) {
+  for (size_t input = 0; input < before.inputs(); ++input)
+    if (const SourceBinding& source = before.source_of(input);
+        table::is_written(source) && replayed.contains(slot_of_input(before, input)))
+      return make_error(ErrorId::kUpdateRefused,
+                        "the rows of the table " + source.names.at(0) + " cannot be read again in their order",
+                        {{"next",
+                          "omit --replay (in psql: WITH DATA); a view that needs their order must begin "
+                          "with --from-now (in psql: WITH NO DATA), or read a table with a primary key"}});
+  return Ok();
+}
+
+Status check_no_written_table_leaves(const Graph& before, const InputOrigins& inputs) {
+  std::vector<std::string> leaving;
+  for (uint32_t old = 0; old < before.inputs(); ++old)
+    if (table::is_written(before.source_of(old)) && !std::ranges::contains(inputs, std::optional(old)))
+      leaving.push_back(before.source_of(old).names.at(0));
+  return leaving.empty() ? Ok() : table::rows_would_be_lost(leaving, "this update");
 }
 
 Status check_reading(const ComparedJob& before, const InputOrigins& inputs, const InputChanges& changes,

@@ -12,6 +12,10 @@ Status assign_slots(const Graph& before, const InputOrigins& inputs, const std::
 std::string name_of_slot(const ComparedJob& job, uint32_t slot);
 bool has_finite_input(const Graph& graph, const std::set<uint32_t>& slots);
 
+// W5: the rows that clients have written are nowhere else. Errors: kUpdateRefused, kWrittenRowsLost.
+Status check_written_tables_stay(const Graph& before, const std::set<uint32_t>& replayed);
+Status check_no_written_table_leaves(const Graph& before, const InputOrigins& inputs);
+
 // Errors: kUpdateRefused.
 Status check_reading(const ComparedJob& before, const InputOrigins& inputs, const InputChanges& changes,
                      const Graph& after);

@@ -4,12 +4,14 @@
 #include <map>
 #include <set>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/hash.h"
 #include "base/time.h"
 #include "connectors/external/external.h"
+#include "connectors/table/table.h"
 #include "connectors/table_shape.h"
 #include "engine/framed/operator_work.h"
 #include "engine/source/input_slots.h"
@@ -122,8 +124,11 @@ class Rebuild {
     change_ = change;
     change->groups.assign(new_.size(), std::nullopt);
     change->groups[0] = 0;
+    // A written table cannot be replayed, so its view stands in. A backfill would add its rows to those of a view.
+    const bool replays_from_views = options_.history == History::kReplay && options_.backfilled.empty() &&
+                                    !table::written_tables(old_.graph()).empty();
     served_.emplace(ServedRows::Plan{old_, old_prints_}, ServedRows::Plan{new_, prints_}, change->groups,
-                    options_.history == History::kAsk);
+                    options_.history == History::kAsk || replays_from_views);
     RS_RETURN_IF_ERROR(match_sinks(job_, {identity_, after_}, change));
     for (uint32_t group = 1; group < new_.size(); ++group) match_state(group);
     for (uint32_t group = new_.size(); group-- > 1;)
@@ -189,7 +194,10 @@ class Rebuild {
       const TaskSpec& task = new_.task(sink);
       if (!task.sink || task.sink->refused) continue;
       // A renaming rewrites the statements that read its view, so a changed statement then says nothing.
-      if (!options_.unnamed_sinks.contains(place++) && options_.former_names.empty()) continue;
+      const bool is_named = !options_.unnamed_sinks.contains(place++) && options_.former_names.empty();
+      const bool has_written_rows = is_view_sink(task) && std::ranges::contains(table::written_tables(after_),
+                                                                                absl::AsciiStrToLower(task.sink->path));
+      if (is_named && (!has_written_rows || options_.accepts_loss)) continue;
       const auto found = changed_.find(is_view_sink(task) ? kViewPrefix + task.sink->path : name_of_sink(task));
       if (found != changed_.end()) results.push_back(rebuilt_result(found->first, found->second, kept));
     }
@@ -582,6 +590,7 @@ StatusOr<PlannedRebuild> plan_rebuild(const ComparedJob& before, const JobIdenti
       replayed.merge(std::set(completed));
       replayed.merge(std::set(rebuild.gap().slots));
     }
+    RS_RETURN_IF_ERROR(check_written_tables_stay(before.graph, replayed));
     RS_RETURN_IF_ERROR(rebuild.check_replay(replayed));
     if (replayed.size() > count) continue;
     if (std::string need = unmet_need(before, rebuild, options.history); !need.empty())
@@ -759,7 +768,10 @@ Gates gates_to_keep(const Graph& graph) { return weighted::has_gate(graph) ? Gat
 
 StatusOr<JobChange> continue_job(const ComparedJob& before, const JobIdentity& identity, const ChangeOptions& options,
                                  Graph* after) {
-  keep_table_layouts(before.graph, match_inputs(before.identity, identity), after);
+  const Origins inputs = match_inputs(before.identity, identity);
+  if (!options.is_edit && !options.accepts_loss)
+    RS_RETURN_IF_ERROR(check_no_written_table_leaves(before.graph, inputs));
+  keep_table_layouts(before.graph, inputs, after);
   const ComparedJob next{identity, *after};
   const bool rebuilds = rebuilds_states(before) || rebuilds_states(next);
   if (!rebuilds && options.history == History::kReplay)
@@ -773,7 +785,7 @@ StatusOr<JobChange> continue_job(const ComparedJob& before, const JobIdentity& i
   after->dropped_inputs = before.graph.dropped_inputs;
   if (serves_views(*after)) set_views(views_of(before.graph), after);
   RS_ASSIGN_OR_RETURN(change, compare_jobs(before, next));
-  change.inputs = match_inputs(before.identity, identity);
+  change.inputs = inputs;
   const GroupGraph old_groups(before.graph), groups(*after);
   RS_RETURN_IF_ERROR(continue_gates(old_groups, groups, options.layout, &change.groups, after));
   continue_missed_slots(old_groups, groups, change.groups, after);

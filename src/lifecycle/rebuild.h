@@ -49,6 +49,7 @@ struct ChangeOptions {
   std::set<size_t> unreadable_inputs = {};  // Their files have changed so much that they must be read again.
   int64_t wall_ns = 0;                      // It tells whether a time to live can have removed rows yet.
   FormerNames former_names = {};
+  bool is_edit = false;                // Statements have made the new script, and have named each table that it lacks.
   std::set<uint32_t> backfilled = {};  // Only the planner sets it, to the slots for which it tries a backfill.
 };
 

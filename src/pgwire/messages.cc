@@ -18,6 +18,7 @@ class MessageBody {
     rest_.remove_prefix(taken.size());
     return taken;
   }
+  std::string_view rest() { return bytes(rest_.size()); }
   uint16_t int16() { return static_cast<uint16_t>(read_big_endian(bytes(2))); }
   uint32_t int32() { return static_cast<uint32_t>(read_big_endian(bytes(4))); }
   std::string_view text() {
@@ -90,8 +91,10 @@ Message read_message(char type, MessageBody* body) {
     case 'X':
       return Terminate();
     default:
-      *body = MessageBody("");
-      return CopyInput();
+      return CopyInput{type == 'd'   ? CopyInput::Kind::kData
+                       : type == 'c' ? CopyInput::Kind::kDone
+                                     : CopyInput::Kind::kFail,
+                       body->rest()};
   }
 }
 

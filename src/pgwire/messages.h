@@ -64,7 +64,11 @@ struct Close {
 struct Flush {};
 struct Sync {};
 struct Terminate {};
-struct CopyInput {};  // A client may send it after a COPY FROM has failed.
+struct CopyInput {
+  enum class Kind : uint8_t { kData, kDone, kFail };
+  Kind kind = Kind::kData;
+  std::string_view bytes = {};
+};
 using Message = std::variant<Password, Query, Parse, Bind, Describe, Execute, Close, Flush, Sync, Terminate, CopyInput>;
 
 // These take one message from the front of *bytes, or return nothing and leave them as they are if it is incomplete.

@@ -12,6 +12,7 @@
 #include "plan/served_script.h"
 #include "rows/expr/caret.h"
 #include "serve/script_graph.h"
+#include "serve/writes/write_statement.h"
 
 namespace rs::serve {
 namespace {
@@ -95,6 +96,41 @@ Status send_result(const pgwire::BackendStart& start, const std::vector<DataType
   return send_all_rows(columns, rows, client);
 }
 
+// The statements are one transaction. The result has the rows of the last one, or else a tag for each.
+Status send_writes(const pgwire::BackendStart& start, std::string_view text, Database* database, Client* client) {
+  const Settings settings(start.may_change);
+  PlanCache plans(database, &settings);
+  WriteQueries queries(database, &settings, &plans);
+  WriteTransaction transaction(database);
+  std::vector<std::vector<std::string>> tags;
+  std::vector<DataType> columns;
+  Spool returned = database->new_spool();
+  RS_RETURN_IF_ERROR(database->compute(kMaxStatementNs, [&]() -> Status {
+    size_t at = 0;
+    for (StatusOr<Command> next = next_command(text, &at); !next.ok() || next->kind != Command::Kind::kEmpty;) {
+      RS_ASSIGN_OR_RETURN(command, std::exchange(next, next_command(text, &at)));
+      if (!command.write || command.copy)
+        return make_error(ErrorId::kReadOnlyViews, "only INSERT, UPDATE and DELETE can be sent together here",
+                          {{"next", "send other statements by themselves, and use psql for COPY FROM"}});
+      std::vector<WireType> types;
+      RS_ASSIGN_OR_RETURN(described, describe_write(command, &queries, &types));
+      RS_ASSIGN_OR_RETURN(write, bind_write(command, {}, "", &queries));
+      const bool is_last = next.ok() && next->kind == Command::Kind::kEmpty;
+      RS_ASSIGN_OR_RETURN(result, is_last && tags.empty() ? transaction.add_and_commit(std::move(write))
+                                                          : transaction.add(std::move(write)));
+      tags.push_back({result.tag});
+      columns = std::move(described);
+      if (is_last) RS_RETURN_IF_ERROR(returned.append(result.returned.value_or("")));
+    }
+    return transaction.commit();
+  }));
+  SpooledRows rows(std::move(returned));
+  if (!columns.empty()) return send_result(start, columns, &rows, client);
+  if (const std::string warning = transaction.take_warning(); !warning.empty()) tags.push_back({"warning: " + warning});
+  return send_result(start, {{DataType::Kind::kText, "change"}}, rows_of_texts(*database, tags, "change").get(),
+                     client);
+}
+
 Status with_column(const Status& error, std::string_view text, size_t begin) {
   const std::optional<rows::PlacedError> placed = rows::placed_error(error);
   if (!placed) return error;
@@ -114,6 +150,7 @@ Status answer_api_query(const pgwire::BackendStart& start, std::string_view text
                                              first.kind != Command::Kind::kChange));
     return send_result(start, {{DataType::Kind::kText, "change"}}, rows.get(), client);
   }
+  if (first.write) return send_writes(start, text, database, client);
   const StatusOr<Command> command = only_command(text);
   if (!command.ok()) return with_column(command.status(), text, 0);
   const bool explains = command->kind == Command::Kind::kExplain;

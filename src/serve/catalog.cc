@@ -460,6 +460,7 @@ StatusOr<Catalog> Catalog::of(std::string database, views::Snapshot* snapshot) {
   Catalog catalog{.database = std::move(database),
                   .views = std::move(views),
                   .script = sql::parts_of_script(description.script),
+                  .script_text = description.script,
                   .version = version_of(snapshot),
                   .version_of_views = snapshot->header().catalog};
   const auto add_relation = [&catalog](Relation relation) {

@@ -48,6 +48,7 @@ struct Catalog {
   std::vector<sql::StoredTable> tables = {};
   std::vector<Relation> relations = {};  // The indexes come last.
   sql::ScriptParts script = {};
+  std::string script_text = {};
   uint64_t version = 0, version_of_views = 0;  // The second is views::Header::catalog.
 };
 

@@ -6,6 +6,7 @@
 #include "serve/command.h"
 #include "serve/parameters.h"
 #include "serve/query_shape.h"
+#include "serve/writes/copy_reader.h"
 #include "sql/script_edit.h"
 
 namespace rs::serve {
@@ -17,6 +18,11 @@ inline size_t check_client_text(std::string_view bytes) {
         if (const auto value = read_parameter({&type, is_array}, bytes, is_binary); value.ok())
           json_of_parameter(*value);
   sql::edit_script("CREATE VIEW v AS SELECT 1", bytes).IgnoreError();
+  for (const auto format : {CopyOptions::Format::kText, CopyOptions::Format::kCsv, CopyOptions::Format::kBinary})
+    read_copied_rows(bytes, {format}, 2, [](std::span<const CopiedCell> cells) {
+      RS_CHECK(cells.size() == 2, "a row has a cell for each column");
+      return Ok();
+    }).IgnoreError();
   if (const std::optional<QueryShape> shape = shape_of(bytes))
     RS_CHECK(!shape->constants.empty() && !shape_of(shape->text), "a shape has parameters");
   size_t at = 0;

@@ -95,6 +95,7 @@ class CommandReader {
     if (accept("prepare")) return prepare();
     if (accept("execute")) return execute();
     if (accept("copy")) return copy();
+    if (at({"insert", "update", "delete", "truncate"})) return write();
     if (accept("declare")) return declare();
     if (at({"fetch", "move"})) return fetch();
     if (accept("close")) return names_one(CommandKind::kClose, "CLOSE CURSOR");
@@ -115,6 +116,16 @@ class CommandReader {
     if (at({"create", "alter", "drop"})) return change(explains);
     rows_of_query();
     if (explains && command_.kind == CommandKind::kQuery) is(CommandKind::kExplain);
+  }
+
+  void write() {
+    size_t end = token_.begin;
+    StatusOr<WriteCommand> read = read_write_command(text_, &end);
+    if (!read.ok()) return fail(read.status());
+    is(CommandKind::kWrite);
+    command_.text = text_.substr(token_.begin, end - token_.begin);
+    command_.write = std::make_shared<const WriteCommand>(*std::move(read));
+    token_ = lexeme_at(end);
   }
 
   // The tag has the words of the statement before the name, as in CREATE MATERIALIZED VIEW.
@@ -156,8 +167,11 @@ class CommandReader {
       name();
       return;
     }
-    if (at({"insert", "update", "delete", "merge", "truncate"}))
-      return refuse(absl::AsciiStrToUpper(token_.text), "change the rows in the source of the job");
+    if (at({"merge"})) return refuse("MERGE", "write INSERT ... ON CONFLICT, on a table without a source");
+    if (at({"insert", "update", "delete", "truncate"}))
+      return fail(pgwire::sql_error(ErrorId::kReadOnlyViews, "0A000",
+                                    absl::AsciiStrToUpper(token_.text) + " within another statement is not supported",
+                                    "send it by itself; a driver can also prepare it"));
     if (at({"create", "drop", "alter", "refresh", "grant", "revoke", "comment"}))
       return refuse(absl::AsciiStrToUpper(token_.text), "write CREATE, CREATE OR REPLACE, ALTER ... RENAME or DROP");
     if (at({"vacuum", "analyze", "lock", "call", "do", "listen", "notify", "prepare", "execute", "reindex",
@@ -349,19 +363,33 @@ class CommandReader {
       expect(")");
     } else {
       const std::string table(text_.substr(token_.begin, token_.end - token_.begin));
+      WriteCommand write{.kind = WriteCommand::Kind::kCopy,
+                         .table = token_.path.empty() ? "" : token_.path.back().name};
       name();
       const size_t begin = token_.end;
       std::string columns = accept("(") ? "" : "*";
-      for (; columns != "*" && !at_end() && !accept(")"); advance()) columns = text_.substr(begin, token_.end - begin);
+      for (; columns != "*" && !at_end() && !accept(")"); advance()) {
+        columns = text_.substr(begin, token_.end - begin);
+        if (!at({","})) write.columns.push_back(token_.path.empty() ? token_.text : token_.path.back().name);
+      }
+      if (accept("from")) return copy_from(std::move(write));
       is(CommandKind::kQuery);
       command_.text = "SELECT " + columns + " FROM " + table;
     }
-    if (at({"from"})) return refuse("COPY FROM", "add the rows to the source of the job");
     expect("to");
     if (!accept("stdout"))
       return fail(make_error(ErrorId::kQueryDenied, "a query on views cannot write a file or run a program",
                              {{"next", "write TO STDOUT, or use \\copy in psql"}}));
     while (!at_end()) copy_option(&*command_.copy);
+  }
+
+  void copy_from(WriteCommand write) {
+    if (!accept("stdin"))
+      return fail(make_error(ErrorId::kQueryDenied, "a statement of a client cannot read a file or run a program",
+                             {{"next", "write FROM STDIN, or use \\copy in psql"}}));
+    is(CommandKind::kWrite);
+    command_.write = std::make_shared<const WriteCommand>(std::move(write));
+    while (!at_end()) copy_option(&command_.copy.value());
   }
 
   void copy_option(CopyOptions* options) {

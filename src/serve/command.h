@@ -2,6 +2,7 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "serve/writes/write_command.h"
 
 namespace rs::serve {
 struct CopyOptions {
@@ -46,6 +48,7 @@ struct Command {
     kDiscard,
     kNoEffect,
     kChange,  // CREATE or DROP.
+    kWrite,   // INSERT, UPDATE, DELETE, TRUNCATE or COPY FROM.
   };
   Kind kind = Kind::kEmpty;
   std::string tag = {};   // Of the reply, unless the command has rows.
@@ -64,9 +67,10 @@ struct Command {
   bool has_options = false;                                     // That offset is within their parentheses.
   std::vector<std::string> arguments = {};                      // Of kExecute: expressions.
   std::vector<std::pair<std::string, std::string>> modes = {};  // Of kBegin and kSetModes: settings and their values.
+  std::shared_ptr<const WriteCommand> write = nullptr;          // Of kWrite.
 
   bool is_query() const { return kind == Kind::kQuery || kind == Kind::kExplain; }
-  bool has_rows() const { return kind != Kind::kEmpty && kind <= Kind::kFetch; }
+  bool has_rows() const { return write ? !write->returning.empty() : kind != Kind::kEmpty && kind <= Kind::kFetch; }
 };
 
 // Reads the statement at *at, and advances that past its semicolon. Empty statements are skipped, so kEmpty is the end.

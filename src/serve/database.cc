@@ -68,6 +68,11 @@ Status Database::without_limit(const std::function<Status()>& work) {
   return status;
 }
 
+const char* advice_on_rights(const Database& database) {
+  return database.deps().update_command.empty() ? "use the password in the URL that --listen prints"
+                                                : "use a token that was created without --read-only and --views";
+}
+
 Status Database::check_time() const {
   if (deps_.interrupts() != interrupts_) return pgwire::statement_cancelled();
   return deps_.clock->now_ns() - begun_ns_ <= most_ns_ ? Ok() : pgwire::statement_timed_out(most_ns_);

@@ -30,6 +30,8 @@ struct DatabaseDeps {  // They outlive the database.
   std::function<void(int64_t begun_ns, int64_t allowed_ns)> report_work = nullptr;
 };
 
+class PendingRows;
+
 class Database {
  public:
   static StatusOr<std::unique_ptr<Database>> open(const std::string& name, DatabaseDeps deps);  // Errors: kViewsAway.
@@ -65,6 +67,10 @@ class Database {
   const Catalog& catalog() const { return catalog_; }
   JobStatus read_status() const { return read_status_file(deps_.views, deps_.clock->wall_ns(), deps_.directory); }
   const DatabaseDeps& deps() const { return deps_; }
+  // The caller of a query sets these two, which TableReader reads (serve/writes/).
+  PendingRows* pending_rows = nullptr;
+  std::string_view input_rows;  // Those of a table after the catalog's last one.
+
   Spool new_spool(uint64_t most_bytes = UINT64_MAX) const {
     return {deps_.directory, deps_.temp_directory, most_bytes};
   }
@@ -81,4 +87,6 @@ class Database {
   std::shared_ptr<views::Snapshot> held_;
   int64_t most_held_ns_ = 0, held_until_ns_ = 0;  // The second is set from the first read until release_epoch().
 };
+
+const char* advice_on_rights(const Database& database);  // For a login that can only read.
 }  // namespace rs::serve

@@ -83,7 +83,7 @@ uint64_t most_result_bytes(uint64_t input_bytes) { return pgwire::kMaxBackendByt
 
 void describe_session(const Database& database, const Settings& settings, sql::DatabaseOptions* options) {
   const Catalog& catalog = database.catalog();
-  options->tables = &catalog.tables;
+  if (options->tables == nullptr) options->tables = &catalog.tables;
   options->constants = {{"user", kUserName},          {"current_user", kUserName},
                         {"session_user", kUserName},  {"current_role", kUserName},
                         {"current_schema", "public"}, {"current_catalog", catalog.database}};

@@ -15,7 +15,7 @@
 #include "sql/database.h"
 
 namespace rs::serve {
-// Of `options`, the caller sets the members about parameters.
+// Of `options`, the caller sets the members about parameters, and may add a table to those of the catalog.
 StatusOr<sql::DatabaseQuery> compile_query(Database& database, const Settings& settings, std::string_view text,
                                            sql::DatabaseOptions options = {});
 

@@ -439,9 +439,7 @@ class Change {
 StatusOr<UpdateReport> change_script(Database* database, const std::string& statements, bool only_plans) {
   if (!database->deps().may_change)
     return make_error(ErrorId::kQueryDenied, "this login may not change the job",
-                      {{"next", database->deps().update_command.empty()
-                                    ? "use the password in the URL that --listen prints"
-                                    : "use a token that was created without --read-only and --views"}});
+                      {{"next", advice_on_rights(*database)}});
   if (!only_plans) return Change(database, statements).make();
   const StatusOr<Lock> turn = wait_for_turn(database);
   RS_RETURN_IF_ERROR(turn.status());

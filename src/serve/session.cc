@@ -26,13 +26,33 @@ Status Session::start() { return ready(); }
 
 Status Session::take(const pgwire::Message& message) {
   const bool is_sync = std::holds_alternative<pgwire::Sync>(message),
-             is_query = std::holds_alternative<pgwire::Query>(message);
-  if (skips_until_sync_ && !is_sync && !std::holds_alternative<pgwire::Terminate>(message)) return Ok();
+             is_query = std::holds_alternative<pgwire::Query>(message) || (copy_ && copy_->text);
   position_ = 0;
   has_more_changes_ = false;
-  const Status status = std::visit([this](const auto& each) { return this->handle(each); }, message);
+  if (const auto waiting = std::exchange(waiting_write_, std::nullopt)) {
+    is_last_statement_ = is_sync;
+    if (const Status status = execute_portal(waiting->first, waiting->second); !status.ok())
+      RS_RETURN_IF_ERROR(end_with(status, false));
+  }
+  is_last_statement_ = false;
+  if (skips_until_sync_ && !is_sync && !std::holds_alternative<pgwire::Terminate>(message)) return Ok();
+  const Status status = dispatch(message);
   if (status.ok()) return out_.size() >= kSentBytes ? flush() : status;
-  RS_RETURN_IF_ERROR(report(status));
+  return end_with(status, is_query);
+}
+
+Status Session::dispatch(const pgwire::Message& message) {
+  const auto fits_copy = []<class Kind>(const Kind&) {
+    return std::is_same_v<Kind, pgwire::CopyInput> || std::is_same_v<Kind, pgwire::Sync> ||
+           std::is_same_v<Kind, pgwire::Flush> || std::is_same_v<Kind, pgwire::Terminate>;
+  };
+  if (copy_ && !std::visit(fits_copy, message)) return pgwire::malformed_message("expected the data of COPY");
+  return std::visit([this](const auto& each) { return this->handle(each); }, message);
+}
+
+Status Session::end_with(const Status& error, bool is_query) {
+  copy_.reset();
+  RS_RETURN_IF_ERROR(report(error));
   skips_until_sync_ = !is_query;
   return is_query ? ready() : flush();
 }
@@ -52,6 +72,8 @@ Status Session::report(const Status& cause) {
 
 Status Session::ready() {
   skips_until_sync_ = false;
+  if (const Status committed = transaction_ ? Ok() : commit_writes(); !committed.ok())
+    RS_RETURN_IF_ERROR(report(committed));
   if (!transaction_) end_transaction(true);
   if (std::exchange(reported_version_, settings_.version()) != settings_.version()) {
     for (const auto& [key, entry] : settings_.all()) {
@@ -82,11 +104,11 @@ void Session::put_texts(const std::function<void(std::string*)>& put) {
 // Waiting for the changes of a view takes as long as the client allows.
 int64_t Session::allowed_ns(const Command& command) const {
   const int64_t own_ns = settings_.timeout_ns() > 0 ? settings_.timeout_ns() : kNever;
-  return command.is_query() ? std::min(own_ns, kMaxStatementNs) : own_ns;
+  return command.is_query() || command.write ? std::min(own_ns, kMaxStatementNs) : own_ns;
 }
 
 void Session::begin_reading(const Command& command) {
-  if (transaction_ && (command.is_query() || command.kind == Command::Kind::kSubscribe) &&
+  if (transaction_ && (command.is_query() || command.write || command.kind == Command::Kind::kSubscribe) &&
       !std::exchange(transaction_->has_read, true))
     database_.hold_epoch(settings_.held_epoch_ns());
 }
@@ -96,7 +118,7 @@ auto Session::compute(const Statement& statement, const Work& work) {
   const Command& command = statement.command();
   begin_reading(command);
   database_.begin_statement(allowed_ns(command));
-  return command.is_query() ? database_.compute(allowed_ns(command), work) : work();
+  return command.is_query() || command.write ? database_.compute(allowed_ns(command), work) : work();
 }
 
 StatusOr<Command> Session::located(StatusOr<Command> command, std::string_view text) {
@@ -105,19 +127,30 @@ StatusOr<Command> Session::located(StatusOr<Command> command, std::string_view t
 }
 
 Status Session::handle(const pgwire::Query& query) {
-  const auto text = std::make_shared<const std::string>(from_client(settings_.encoding(), query.text));
   statements_.erase("");
-  for (size_t at = 0, count = 0;; ++count) {
+  return run_statements(std::make_shared<const std::string>(from_client(settings_.encoding(), query.text)), 0);
+}
+
+// The statements after a COPY FROM wait for its data.
+Status Session::run_statements(const std::shared_ptr<const std::string>& text, size_t at) {
+  for (bool is_first = at == 0;; is_first = false) {
     RS_ASSIGN_OR_RETURN(command, located(next_command(*text, &at), *text));
-    if (command.kind == Command::Kind::kEmpty && count > 0) return ready();
+    if (command.kind == Command::Kind::kEmpty && !is_first) return ready();
     size_t next = at;
-    has_more_changes_ = command.kind == Command::Kind::kChange &&
-                        next_command(*text, &next).value_or(Command{command.kind}).kind == command.kind;
-    RS_ASSIGN_OR_RETURN(
-        portal, open(std::make_shared<Statement>(&database_, &settings_, &plans_, text, std::move(command)), {}));
+    const bool looks_ahead = command.kind == Command::Kind::kChange || command.write;
+    const Command::Kind following =
+        looks_ahead ? next_command(*text, &next).value_or(Command{command.kind}).kind : command.kind;
+    has_more_changes_ = command.kind == Command::Kind::kChange && following == command.kind;
+    is_last_statement_ = following == Command::Kind::kEmpty;
+    RS_ASSIGN_OR_RETURN(portal, open(std::make_shared<Statement>(deps_, text, std::move(command)), {}));
     if (sends_plain_rows(portal.statement->command()))
       put_row_description(portal.bound.columns, {}, settings_.encoding(), &out_);
     RS_RETURN_IF_ERROR(execute(&portal, UINT64_MAX));
+    if (!copy_) continue;
+    copy_->text = text;
+    copy_->rest = at;
+    copy_->is_last_statement = is_last_statement_;
+    return Ok();
   }
 }
 
@@ -127,8 +160,7 @@ Status Session::handle(const pgwire::Parse& parse) {
   const auto text = std::make_shared<const std::string>(from_client(settings_.encoding(), parse.text));
   RS_ASSIGN_OR_RETURN(command, located(only_command(*text), *text));
   RS_RETURN_IF_ERROR(check_transaction(command));
-  RS_RETURN_IF_ERROR(add_statement(
-      name, std::make_shared<Statement>(&database_, &settings_, &plans_, text, std::move(command), parse.types)));
+  RS_RETURN_IF_ERROR(add_statement(name, std::make_shared<Statement>(deps_, text, std::move(command), parse.types)));
   put_empty_reply('1', &out_);
   return Ok();
 }
@@ -157,8 +189,7 @@ StatusOr<Session::Portal> Session::open_prepared(const Command& execution, const
   for (size_t i = 0; i < types.size(); ++i)
     absl::StrAppend(&arguments.text, i > 0 ? ", (" : "(", execution.arguments[i],
                     ")::", types[i].element == nullptr ? "text" : types[i].sql_name(), "::text");
-  RS_ASSIGN_OR_RETURN(
-      portal, open(std::make_shared<Statement>(&database_, &settings_, &plans_, nullptr, std::move(arguments)), {}));
+  RS_ASSIGN_OR_RETURN(portal, open(std::make_shared<Statement>(deps_, nullptr, std::move(arguments)), {}));
   RS_ASSIGN_OR_RETURN(rows, compute(*portal.statement, portal.bound.run));
   RS_RETURN_IF_ERROR(rows->next(&row_).status());
   std::deque<std::string> texts;
@@ -255,12 +286,19 @@ Status Session::handle(const pgwire::Close& close) {
   return Ok();
 }
 
-// The command may close any portal, so this one is taken out of the map meanwhile.
 Status Session::handle(const pgwire::Execute& request) {
-  RS_RETURN_IF_ERROR(portal_named(std::string(request.portal)).status());
-  auto taken = portals_.extract(std::string(request.portal));
+  RS_ASSIGN_OR_RETURN(portal, portal_named(std::string(request.portal)));
+  const Command& command = portal->statement->command();
+  if (!command.write || command.copy) return execute_portal(std::string(request.portal), request.most_rows);
+  waiting_write_.emplace(request.portal, request.most_rows);
+  return Ok();
+}
+
+// The command may close any portal, so this one is taken out of the map meanwhile.
+Status Session::execute_portal(const std::string& name, uint32_t most_rows) {
+  auto taken = portals_.extract(name);
   RS_RETURN_IF_ERROR(check_transaction(taken.mapped().statement->command()));
-  RS_RETURN_IF_ERROR(execute(&taken.mapped(), request.most_rows == 0 ? UINT64_MAX : request.most_rows));
+  RS_RETURN_IF_ERROR(execute(&taken.mapped(), most_rows == 0 ? UINT64_MAX : most_rows));
   if (taken.mapped().rows != nullptr || taken.mapped().fetched > 0) portals_.insert(std::move(taken));
   return Ok();
 }
@@ -273,6 +311,8 @@ Status Session::execute(Portal* portal, uint64_t most_rows) {
     put_empty_reply('I', &out_);
     return Ok();
   }
+  if (command.write && command.copy) return begin_copy(portal);
+  if (command.write && portal->tag.empty()) RS_RETURN_IF_ERROR(write(portal));
   if (portal->bound.run && portal->rows == nullptr) {
     if (command.kind == Command::Kind::kSetConfig) RS_RETURN_IF_ERROR(change_setting(command));
     RS_ASSIGN_OR_RETURN(rows, compute(*statement, portal->bound.run));
@@ -282,7 +322,7 @@ Status Session::execute(Portal* portal, uint64_t most_rows) {
   }
   const bool moves = command.kind == Command::Kind::kMove, uses_cursor = moves || command.kind == Command::Kind::kFetch;
   if (portal->rows == nullptr && !uses_cursor) {
-    RS_ASSIGN_OR_RETURN(tag, run_command(command));
+    RS_ASSIGN_OR_RETURN(tag, command.write ? portal->tag : run_command(command));
     Reply('C', &out_).text(tag);
     return Ok();
   }
@@ -298,16 +338,12 @@ Status Session::execute(Portal* portal, uint64_t most_rows) {
   writer.end(&out_);
   const bool is_suspended = !sent.has_ended && (!uses_cursor || (sent.rows == most && most < wanted));
   if (uses_cursor) portal->fetched = is_suspended ? portal->fetched + sent.rows : 0;
+  const char* const verb = moves ? "MOVE " : uses_cursor ? "FETCH " : command.copy ? "COPY " : "SELECT ";
+  const std::string& tag = command.write ? portal->tag : command.tag;
   if (is_suspended)
     put_empty_reply('s', &out_);
   else
-    Reply('C', &out_)
-        .text(command.tag.empty() ? absl::StrCat(moves          ? "MOVE "
-                                                 : uses_cursor  ? "FETCH "
-                                                 : command.copy ? "COPY "
-                                                                : "SELECT ",
-                                                 sent.rows)
-                                  : command.tag);
+    Reply('C', &out_).text(tag.empty() ? absl::StrCat(verb, sent.rows) : tag);
   return Ok();
 }
 

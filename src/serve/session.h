@@ -12,6 +12,7 @@
 #include "serve/row_writer.h"
 #include "serve/session_change.h"
 #include "serve/statement.h"
+#include "serve/writes/write_transaction.h"
 
 namespace rs::serve {
 // An error of either function ends the session.
@@ -40,6 +41,15 @@ class Session {
     bool is_held = false;
     bool is_committed = false;  // A held cursor has outlived the transaction that declared it.
     uint64_t fetched = 0;       // The rows that earlier messages have taken of this FETCH.
+    std::string tag = {};       // Of a write that has run.
+  };
+  struct IncomingCopy {
+    Portal portal;
+    std::string data = {};
+    // If it came in a Query message: the text of that, and where its remaining statements begin.
+    std::shared_ptr<const std::string> text = nullptr;
+    size_t rest = 0;
+    bool is_last_statement = false;
   };
   struct Sent {
     uint64_t rows = 0;
@@ -49,6 +59,7 @@ class Session {
     std::string name;
     Settings settings, after;
     size_t change_bytes = 0;  // Of changes_.
+    size_t writes = 0;        // A mark of writes_.
   };
   struct Transaction {
     Settings before, after;  // What ROLLBACK and COMMIT leave.
@@ -63,11 +74,14 @@ class Session {
   Status handle(const pgwire::Describe& describe);
   Status handle(const pgwire::Execute& execute);
   Status handle(const pgwire::Close& close);
-  Status handle(const pgwire::Sync&) { return ready(); }
+  Status handle(const pgwire::Sync&) { return copy_ ? Ok() : ready(); }
   Status handle(const pgwire::Flush&) { return flush(); }
   static Status handle(const pgwire::Terminate&) { return absl::UnavailableError("the client has left"); }
   static Status handle(const pgwire::Password&) { return pgwire::malformed_message("the login is already complete"); }
-  static Status handle(const pgwire::CopyInput&) { return Ok(); }
+  Status dispatch(const pgwire::Message& message);
+  Status end_with(const Status& error, bool is_query);
+  Status run_statements(const std::shared_ptr<const std::string>& text, size_t at);
+  Status execute_portal(const std::string& name, uint32_t most_rows);
   StatusOr<Command> located(StatusOr<Command> command, std::string_view text);
   Status report(const Status& error);
   Status ready();
@@ -97,6 +111,14 @@ class Session {
   Status change_savepoints(const Command& command);
   Status declare(Portal* portal);
 
+  // These are defined in session_writes.cc.
+  Status handle(const pgwire::CopyInput& input);
+  Status begin_copy(Portal* portal);
+  Status write(Portal* portal, std::string copied = {});
+  Status commit_writes();
+  template <class Work>
+  auto compute_write(const Work& work);
+
   Database& database_;
   Client& client_;
   const Settings defaults_;
@@ -105,6 +127,8 @@ class Session {
   std::map<std::string, std::string> reported_;
   ValueWriter values_{&settings_};
   PlanCache plans_{&database_, &settings_};
+  WriteQueries write_queries_{&database_, &settings_, &plans_};
+  const StatementDeps deps_{&database_, &settings_, &plans_, &write_queries_};
   std::map<std::string, std::shared_ptr<Statement>, std::less<>> statements_;
   std::map<std::string, Portal> portals_;
   std::optional<Transaction> transaction_;
@@ -113,6 +137,11 @@ class Session {
   std::optional<Settings> before_statements_;
   std::string changes_;            // The CREATE and DROP statements of the transaction, which make one update.
   bool has_more_changes_ = false;  // Another one follows in the same message.
+  WriteTransaction writes_{&database_};
+  bool is_last_statement_ = false;  // Of a Query message, or before a Sync.
+  // The Execute of a write waits for the next message, which shows whether it is the last one.
+  std::optional<std::pair<std::string, uint32_t>> waiting_write_;
+  std::optional<IncomingCopy> copy_;
   bool skips_until_sync_ = false;
   size_t position_ = 0;  // Of the error that is being returned.
   std::vector<rows::Value> row_;

@@ -12,9 +12,13 @@ namespace rs::serve {
 Status Session::check_transaction(const Command& command) const {
   using enum Command::Kind;
   const bool ends_failure = command.kind == kCommit || command.kind == kRollback || command.kind == kRollbackTo;
-  if (!transaction_ || !transaction_->has_failed || ends_failure || command.kind == kEmpty) return Ok();
-  return pgwire::sql_error(ErrorId::kClientMessage, "25P02", "an earlier statement of this transaction has failed",
-                           "end it with ROLLBACK");
+  if (transaction_ && transaction_->has_failed && !ends_failure && command.kind != kEmpty)
+    return pgwire::sql_error(ErrorId::kClientMessage, "25P02", "an earlier statement of this transaction has failed",
+                             "end it with ROLLBACK");
+  if (command.write ? changes_.empty() : command.kind != kChange || writes_.is_empty()) return Ok();
+  return pgwire::sql_error(ErrorId::kReadOnlyViews, "0A000",
+                           "writing rows in a transaction that also has CREATE, ALTER or DROP is not supported",
+                           "commit the one before you send the other");
 }
 
 StatusOr<std::string> Session::run_command(const Command& command) {
@@ -25,7 +29,9 @@ StatusOr<std::string> Session::run_command(const Command& command) {
   if (command.kind == kBegin || command.kind == kSetModes) RS_RETURN_IF_ERROR(change_modes(command));
   if (command.kind == kCommit || command.kind == kRollback) {
     const bool commits = command.kind == kCommit && !(transaction_ && transaction_->has_failed);
-    end_transaction(commits);
+    const Status written = commits ? commit_writes() : Ok();
+    end_transaction(commits && written.ok());
+    RS_RETURN_IF_ERROR(written);
     RS_RETURN_IF_ERROR(make_changes());
     return commits ? "COMMIT" : "ROLLBACK";
   }
@@ -43,8 +49,7 @@ StatusOr<std::string> Session::run_command(const Command& command) {
   }
   if (command.kind == kPrepare) {
     const Command query{.kind = kQuery, .text = command.text, .parameter_types = command.parameter_types};
-    RS_RETURN_IF_ERROR(
-        add_statement(command.name, std::make_shared<Statement>(&database_, &settings_, &plans_, nullptr, query)));
+    RS_RETURN_IF_ERROR(add_statement(command.name, std::make_shared<Statement>(deps_, nullptr, query)));
   }
   if (command.kind == kSavepoint || command.kind == kRelease || command.kind == kRollbackTo)
     RS_RETURN_IF_ERROR(change_savepoints(command));
@@ -68,6 +73,7 @@ void Session::end_transaction(bool commits) {
   if (transaction_ || before_statements_) settings_.reset_modes();
   transaction_.reset();
   before_statements_.reset();
+  writes_.roll_back();
   database_.release_epoch();
   for (auto& [name, portal] : portals_) portal.is_committed |= commits && portal.is_held;
   std::erase_if(portals_, [](const auto& named) { return !named.second.is_committed; });
@@ -147,7 +153,7 @@ Status Session::change_savepoints(const Command& command) {
     return pgwire::sql_error(ErrorId::kClientMessage, "25P01", "a savepoint needs a transaction", "send BEGIN first");
   std::vector<Savepoint>& savepoints = transaction_->savepoints;
   if (command.kind == Command::Kind::kSavepoint) {
-    savepoints.push_back({command.name, settings_, transaction_->after, changes_.size()});
+    savepoints.push_back({command.name, settings_, transaction_->after, changes_.size(), writes_.mark()});
     return Ok();
   }
   const auto found = std::ranges::find(savepoints.rbegin(), savepoints.rend(), command.name, &Savepoint::name);
@@ -159,6 +165,7 @@ Status Session::change_savepoints(const Command& command) {
     transaction_->after = found->after;
     transaction_->has_failed = false;
     changes_.resize(found->change_bytes);
+    writes_.roll_back_to(found->writes);
   }
   savepoints.erase(found.base() - (rolls_back ? 0 : 1), savepoints.end());
   return Ok();

@@ -10,6 +10,7 @@
 #include "serve/error_states.h"
 #include "serve/parameters.h"
 #include "serve/session_change.h"
+#include "serve/writes/write_statement.h"
 
 namespace rs::serve {
 namespace {
@@ -51,9 +52,14 @@ size_t position_in(std::string_view text, size_t offset) {
                  std::ranges::count_if(text.substr(0, offset), [](char byte) { return (byte & 0xC0) != 0x80; }));
 }
 
-Statement::Statement(Database* database, const Settings* settings, PlanCache* plans,
-                     std::shared_ptr<const std::string> text, Command command, const std::vector<uint32_t>& types)
-    : database_(*database), settings_(*settings), plans_(*plans), text_(std::move(text)), command_(std::move(command)) {
+Statement::Statement(const StatementDeps& deps, std::shared_ptr<const std::string> text, Command command,
+                     const std::vector<uint32_t>& types)
+    : database_(*deps.database),
+      settings_(*deps.settings),
+      plans_(*deps.plans),
+      writes_(*deps.writes),
+      text_(std::move(text)),
+      command_(std::move(command)) {
   for (const uint32_t oid : command_.parameter_types.empty() ? types : command_.parameter_types)
     types_.push_back(wire_type_of(oid));
 }
@@ -79,7 +85,7 @@ StatusOr<std::vector<DataType>> Statement::infer_types() {
 
 // Without their values, parameters count as nulls, which some functions refuse. Only a missing name is certain then.
 Status Statement::check() {
-  if (!command_.is_query()) return Ok();
+  if (!command_.is_query()) return command_.write ? describe().status() : Ok();
   const bool has_all_types = !types_.empty() && std::ranges::count(types_, nullptr, &WireType::element) == 0;
   if (command_.kind == Command::Kind::kQuery && has_all_types && reusable_plan()) {
     described_ = kept_.plan->query().columns;
@@ -96,6 +102,7 @@ StatusOr<std::vector<DataType>> Statement::describe() {
   if (!described_) {
     StatusOr<std::vector<DataType>> columns = std::vector<DataType>();
     if (command_.is_query()) columns = infer_types();
+    if (command_.write) columns = describe_write(command_, &writes_, &types_);
     if (command_.kind == Command::Kind::kExplain && columns.ok()) columns = std::vector{text_column("QUERY PLAN")};
     if (command_.kind == Command::Kind::kExplainChange) columns = std::vector{text_column("QUERY PLAN")};
     if (command_.kind == Command::Kind::kSubscribe) columns = subscription_columns(&database_, command_.name);
@@ -219,10 +226,28 @@ StatusOr<BoundStatement> Statement::bind(const pgwire::Bind& values) {
                             RS_ASSIGN_OR_RETURN(change, session_change(command_.text, settings_));
                             return rows_of_change(&database_, change.text, true);
                           }};
+  if (command_.write) return bind_write(values);
   if (!command_.is_query()) return BoundStatement();
   types_.resize(std::max(types_.size(), values.values.size()));
   // If that fails, the remaining parameters are texts, and the query is compiled with their values.
   if (!has_inferred_ && std::ranges::count(types_, nullptr, &WireType::element) > 0) infer_types().IgnoreError();
+  RS_ASSIGN_OR_RETURN(parameters, read_parameters(values));
+  return bind_query(parameters);
+}
+
+StatusOr<BoundStatement> Statement::bind_write(const pgwire::Bind& values) {
+  RS_ASSIGN_OR_RETURN(columns, describe());
+  RS_RETURN_IF_ERROR(database_.refresh());
+  if (described_in_ != database_.catalog().version) {
+    RS_ASSIGN_OR_RETURN(now, describe_write(command_, &writes_, &types_));
+    if (!has_same_columns(columns, now)) return changed_columns();
+    described_in_ = database_.catalog().version;
+  }
+  RS_ASSIGN_OR_RETURN(parameters, read_parameters(values));
+  return BoundStatement{.columns = std::move(columns), .parameters = {types_, std::move(parameters)}};
+}
+
+StatusOr<std::vector<sql::Parameter>> Statement::read_parameters(const pgwire::Bind& values) const {
   if (types_.size() != values.values.size())
     return pgwire::sql_error(
         ErrorId::kQuery, "42P02",
@@ -233,6 +258,6 @@ StatusOr<BoundStatement> Statement::bind(const pgwire::Bind& values) {
                         read_parameter(types_[i], values.values[i], values.formats.is_binary(i), settings_.encoding()));
     parameters.push_back(std::move(parameter));
   }
-  return bind_query(parameters);
+  return parameters;
 }
 }  // namespace rs::serve

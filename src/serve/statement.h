@@ -10,20 +10,29 @@
 #include "serve/command.h"
 #include "serve/plan_cache.h"
 #include "serve/types.h"
+#include "serve/writes/write_queries.h"
 
 namespace rs::serve {
 struct BoundStatement {
   std::vector<DataType> columns = {};
   std::function<StatusOr<std::unique_ptr<ResultRows>>()> run =
-      nullptr;  // It is null unless the command has its own rows.
+      nullptr;                      // It is null unless the command has its own rows.
+  QueryParameters parameters = {};  // Of a write, which the session runs.
 };
 
-// The database, the settings and the plans must outlive it, and all that it binds.
+// What the statements of a session share. All of it must outlive them, and all that they bind.
+struct StatementDeps {
+  Database* database = nullptr;
+  const Settings* settings = nullptr;
+  PlanCache* plans = nullptr;
+  WriteQueries* writes = nullptr;
+};
+
 class Statement {
  public:
   // `text` is the client's, in which the command stands. `types` are those of the first parameters, or zero.
-  Statement(Database* database, const Settings* settings, PlanCache* plans, std::shared_ptr<const std::string> text,
-            Command command, const std::vector<uint32_t>& types = {});
+  Statement(const StatementDeps& deps, std::shared_ptr<const std::string> text, Command command,
+            const std::vector<uint32_t>& types = {});
 
   const Command& command() const { return command_; }
   // Returns the position of an error of this statement for pgwire::put_error().
@@ -45,10 +54,13 @@ class Statement {
   StatusOr<BoundStatement> bind_query(const std::vector<sql::Parameter>& values);
   StatusOr<std::unique_ptr<ResultRows>> run_again(const QueryPlan& stale, const std::vector<sql::Parameter>& values);
   StatusOr<BoundStatement> bind_show() const;
+  StatusOr<BoundStatement> bind_write(const pgwire::Bind& values);
+  StatusOr<std::vector<sql::Parameter>> read_parameters(const pgwire::Bind& values) const;
 
   Database& database_;
   const Settings& settings_;
   PlanCache& plans_;
+  WriteQueries& writes_;
   const std::shared_ptr<const std::string> text_;  // The statements of one message share it.
   const Command command_;
   std::vector<WireType> types_;

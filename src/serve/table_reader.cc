@@ -9,6 +9,7 @@
 #include "rows/formats/format.h"
 #include "rows/value/convert.h"
 #include "serve/seek.h"
+#include "serve/writes/pending_rows.h"
 
 namespace rs::serve {
 namespace {
@@ -83,6 +84,10 @@ Status TableReader::read(const sql::TableRead& table, size_t first_block_bytes, 
 
 Status TableReader::visit_rows(const sql::TableRead& table, const views::Snapshot::VisitRow& visit) {
   const Catalog& catalog = database_.catalog();
+  if (table.table == catalog.tables.size()) {
+    for_each_line(database_.input_rows, [&](std::string_view row) { visit("", {1, row}); });
+    return Ok();
+  }
   if (table.table >= catalog.views.size()) {
     const std::string all =
         catalog.rows_of(table.table, snapshot_->header(), settings_, database_.deps().clock->wall_ns(),
@@ -91,14 +96,19 @@ Status TableReader::visit_rows(const sql::TableRead& table, const views::Snapsho
     return Ok();
   }
   RS_RETURN_IF_ERROR(snapshot_->check_has_result(table.table));
+  const views::Definition& view = catalog.views[table.table];
+  const auto ranges = [&] { return ranges_for(view, catalog.tables[table.table].columns, table.tests, values_); };
+  if (PendingRows* const pending = database_.pending_rows) {
+    RS_RETURN_IF_ERROR(pending->check_readable(view));
+    if (pending->has_rows_of(view)) return pending->scan(table.table, ranges(), {catalog, *snapshot_}, visit);
+  }
   RS_ASSIGN_OR_RETURN(has_visited, visit_ends(table, visit));
   if (has_visited) return Ok();
   bool goes_on = true;
   const views::Snapshot::VisitRow until_stopped = [&](std::string_view key, const views::CountedRow& counted) {
     return goes_on = visit(key, counted);
   };
-  for (const views::KeyRange& range :
-       ranges_for(catalog.views[table.table], catalog.tables[table.table].columns, table.tests, values_))
+  for (const views::KeyRange& range : ranges())
     if (goes_on) RS_RETURN_IF_ERROR(snapshot_->scan(table.table, range, until_stopped));
   return Ok();
 }

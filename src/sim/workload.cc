@@ -47,6 +47,7 @@ const std::map<std::string, Range>& knob_table() {
       // Only for `input = changes`, which also uses `state_bytes`.
       {"views", {0, 0}},           // 1: all sinks are views.
       {"failing_tables", {0, 0}},  // 1: the job of changes/failing_tables.h.
+      {"written_tables", {0, 0}},  // 1: the job of changes/written_tables.h.
       {"backfills", {0, 0}},       // 1: an update of that job adds a view of the first log.
       {"alerts", {0, 0}},          // 1: that job has an alert on the first log, whose query each update replaces.
       {"live_updates", {0, 0}},    // 1: an update is filled beside the job if it can, and its states stay in memory.

@@ -9,6 +9,7 @@
 #include "connectors/partitioned/partitioning.h"
 #include "connectors/range/range.h"
 #include "connectors/sample/sample.h"
+#include "connectors/table/table.h"
 #include "embedded/external_ends.h"
 #include "format/packer.h"
 #include "operators/spark_writer.h"
@@ -84,8 +85,8 @@ class ProgramWriter {
     std::vector<SourceFrame> frames;
     for (size_t input = 0; input < job_.inputs(); ++input) {
       std::optional<FileSource>& files = file_sources_.emplace_back();
-      if (sample::is_sample(job_.source_of(input)))
-        return make_error(ErrorId::kNotInSpark, "Spark cannot read sample:",
+      if (const SourceSpec& source = job_.source_of(input); sample::is_sample(source) || table::is_written(source))
+        return make_error(ErrorId::kNotInSpark, "Spark cannot read " + source.scheme + ":",
                           {{"next", "write the events to a file first, or run the job without Spark"}});
       if (is_live_source(job_.source_of(input))) {
         RS_ASSIGN_OR_RETURN(frame, look_at_live_source(context_, input, &code_));

@@ -20,6 +20,7 @@
 #include "sql/compile.h"
 #include "sql/script_rename.h"
 #include "sql/syntax/ast.h"
+#include "sql/written_table.h"
 
 namespace rs::sql {
 namespace {
@@ -38,6 +39,7 @@ struct ScriptItem {
   std::string name;            // Of what it defines, in lower case.
   std::set<std::string> uses;  // The tables and views.
   bool is_materialized = false, replaces = false, is_alert = false;
+  std::string written_source = {};          // Of a table that clients write. Its rows stay as long as this does.
   std::optional<size_t> kept_setting = {};  // The place in kKeptSettings of the one that it sets.
   KeptValues settings = default_values();   // Those that apply to it, or after it.
 
@@ -63,6 +65,8 @@ ScriptItem item_of(const Statement& statement, std::string_view text) {
                   statement.is_alert};
   if (split_statements(text).size() == 1)  // It has no semicolon, other than in a comment.
     item.text += absl::StrContains(item.text.substr(item.text.rfind('\n') + 1), "--") ? "\n;" : ";";
+  if (const auto written = statement.is_written ? written_table(statement) : absl::NotFoundError(""); written.ok())
+    item.written_source = table::source_text(written->definition);
   if (item.kind == StatementKind::kIndex) {
     item.uses = {absl::AsciiStrToLower(item.name)};
     for (const Name& column : statement.definition.columns) item.name += "_" + column.text;
@@ -245,6 +249,12 @@ class ScriptEditor {
 
   // A pending copy has read the history already, and must not cause a replay.
   StatusOr<EditedScript> result() const {
+    if (!replaced_table_.empty() && !accepts_loss_)
+      return make_error(ErrorId::kWrittenRowsLost,
+                        "other columns or another key would discard the rows of the table " + replaced_table_,
+                        {{"next",
+                          "create another table, and copy them with INSERT ... SELECT; or end the statement with "
+                          "ACCEPT LOSS"}});
     const History history = history_ == History::kReplay ? History::kAsk : history_;
     if (prepared_.empty())
       return committed_.empty() ? EditedScript{text_of(items_), history_, accepts_loss_, former_names_}
@@ -308,8 +318,14 @@ class ScriptEditor {
     const auto old =
         std::ranges::find_if(items_.rbegin(), items_.rend(), [&](const auto& each) { return each.has_name_of(item); });
     if (old == items_.rend()) {
+      if (!item.written_source.empty() &&
+          std::ranges::contains(before_, item.written_source, &ScriptItem::written_source))
+        return make_error(ErrorId::kUpdateRefused,
+                          "one change cannot drop the table " + item.name + " and create it again",
+                          {{"next", "send DROP TABLE by itself first"}, {kStateDetail, "0A000"}});
       items_.push_back(item);
     } else if (item.replaces) {
+      if (!old->written_source.empty() && old->written_source != item.written_source) replaced_table_ = item.name;
       replace(static_cast<size_t>(items_.rend() - old - 1), item);
     } else if (!may_exist) {
       return exists(*old, "choose another name, or write CREATE OR REPLACE");
@@ -396,6 +412,10 @@ class ScriptEditor {
     renamed.name = absl::AsciiStrToLower(renaming.new_name);
     if (const auto other = find(renamed); renaming.column.empty() && other != items_.end() && &*other != item)
       return exists(*other, "choose another name, or drop that first");
+    if (!item->written_source.empty())
+      return make_error(
+          ErrorId::kUpdateRefused, "a table without a source and its columns cannot be renamed",
+          {{"next", "create another table, and copy the rows with INSERT ... SELECT"}, {kStateDetail, "0A000"}});
     if (!renaming.column.empty() && item->kind == StatementKind::kTable)
       return make_error(ErrorId::kUpdateRefused,
                         "the columns of the table " + item->name + " have the names of its source",
@@ -461,6 +481,7 @@ class ScriptEditor {
   KeptValues settings_ = default_values();  // Of the new statements.
   History history_ = History::kAsk;
   bool accepts_loss_ = false;
+  std::string replaced_table_;  // One whose written rows the statements discard without DROP.
   FormerNames former_names_;
 };
 

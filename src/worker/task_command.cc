@@ -19,6 +19,7 @@
 #include "io/real/lmdb.h"
 #include "io/real/network.h"
 #include "io/real/real.h"
+#include "io/real/secret_file.h"
 #include "io/real/shared_gauges.h"
 #include "io/real/signals.h"
 #include "plan/served_script.h"
@@ -82,6 +83,14 @@ class TaskCommand final : public io::Loop {
     deps.create_view_file = [directory = io::folder_of(start->programs) + kViewsFolder + "/" + job->id,
                              incarnation = start->incarnation, definition = job->definition] {
       return describe_script(definition.get(), io::create_lmdb(directory, incarnation.value));
+    };
+    deps.tell_commit_address = [folder = io::folder_of(start->programs) + kViewsFolder, id = job->id,
+                                directory](const table::CommitAddress& address) {
+      const std::string path = folder + "/" + id + table::kCommitAddressSuffix,
+                        bytes = table::encode_commit_address(address);
+      if (io::read_secret(path).value_or("") == bytes) return;
+      directory->make(folder).IgnoreError();
+      io::replace_secret(path, bytes).IgnoreError();  // It is called again.
     };
     states_.emplace(io::folder_of(start->programs) + "/memory");
     deps.share_memory = [this, pool = deps.default_memory_bytes / 2](uint64_t held_bytes) {

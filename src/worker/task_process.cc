@@ -14,6 +14,7 @@
 #include "base/variants.h"
 #include "connectors/job_connectors.h"
 #include "connectors/postgres/advice.h"
+#include "connectors/table/table.h"
 #include "control/layout.h"
 #include "control/node_releases.h"
 #include "control/task_report.h"
@@ -117,6 +118,8 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   void task_waits(TaskId task, const std::string& cause) override;
   void task_waits_for_server(TaskId task, const std::string& cause) override;
 
+  bool runs(TaskId task) const { return std::ranges::contains(job_.processes[start_.process.value], task); }
+  void note_commit_address(const Peers& peers);
   Member& member(TaskId task);
   Chain* find_chain(TaskId task, size_t input) const;  // Null unless a task of this process has it.
   bool stores_file(TaskId source, uint32_t file) const;
@@ -161,6 +164,9 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   NodeLink node_;
   Channels channels_;
   TapServer taps_;
+  const std::shared_ptr<table::NetworkCommitPort> commits_;  // Only the process of the source has it.
+  std::optional<table::CommitAddress> commit_address_;       // Only that of the views has it, to tell the backends.
+  int64_t tell_address_ns_ = 0;
   NodeStores stores_;
   NodeStorageClient storage_;
   JobConnectors connectors_;
@@ -209,6 +215,7 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, std::optional<Submi
       channels_({job_, layout_, start_.process.value, start_.incarnation}, deps.clock, deps.network,
                 [this](TaskId to, Message message) { deliver(to, std::move(message)); }),
       taps_(deps.network, layout_, [this](TaskId task, size_t input) { return find_chain(task, input); }),
+      commits_(runs(job_.graph.sources[0]) ? std::make_shared<table::NetworkCommitPort>(deps.network) : nullptr),
       stores_([this](NodeMessage message) { node_.send(std::move(message)); }),
       storage_(
           deps.clock, [this](NodeMessage message) { node_.send(std::move(message)); }, start_.node_level,
@@ -220,7 +227,8 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, std::optional<Submi
                    .external = deps.external,
                    .clock = deps.clock,
                    .events = this,
-                   .layout = layout_}),
+                   .layout = layout_,
+                   .open_commit_port = [this](const auto&) { return std::shared_ptr<table::CommitPort>(commits_); }}),
       programs_(job_, start_, deps.children) {
   if (planned_) in_place_.emplace(deps_of_update(*std::exchange(planned_, std::nullopt)));
   stores_.set_skipped_bytes(kept_log_bytes);
@@ -424,9 +432,14 @@ io::Wake TaskProcess::Parts::step() {
   std::vector<NodeMessage> said;
   for (io::NetEvent& event : deps_.network->take()) {
     stirred_ = true;
-    if (!node_.handle(&event, now_ns, &said) && !taps_.handle(event)) channels_.handle(std::move(event));
+    if (!node_.handle(&event, now_ns, &said) && !(commits_ && commits_->handle(event)) && !taps_.handle(event))
+      channels_.handle(std::move(event));
   }
   for (NodeMessage& message : said) take(std::move(message));
+  if (commit_address_ && !ended_ && now_ns >= tell_address_ns_) {  // A zombie may have written another address since.
+    deps_.tell_commit_address(*commit_address_);
+    tell_address_ns_ = now_ns + kReportNs;
+  }
   share_memory(now_ns);
   io::Wake wake = ended_ ? io::Wake{} : fill_ ? step_fill() : step_tasks();
   if (const io::Wake own = in_place_ && !ended_ ? step_update() : io::Wake(); own.kind != io::Wake::Kind::kIdle)
@@ -487,8 +500,20 @@ void TaskProcess::Parts::see(const Peers& peers) {
   const StatusOr<JobRecord> record = decode_record(peers.record);
   const size_t processes = job_.processes.size();
   if (!record.ok() || (record->layout == layout_ && record->processes.size() != processes)) return;
-  if (record->layout == layout_ && peers.endpoints.size() == processes) channels_.see(peers.endpoints);
+  if (record->layout == layout_ && peers.endpoints.size() == processes) {
+    channels_.see(peers.endpoints);
+    note_commit_address(peers);
+  }
   see(*record);
+}
+
+// The backends run on the node of the views, and send their commits to the first process, which has the source.
+void TaskProcess::Parts::note_commit_address(const Peers& peers) {
+  if (!deps_.tell_commit_address || table::written_tables(job_.graph).empty() || peers.endpoints[0].empty() ||
+      !runs(views_task(job_.graph).value_or(job_.graph.sources[0])))
+    return;
+  const table::CommitAddress address{peers.endpoints[0], job_.id, job_.key, start_.key_file};
+  if (std::exchange(commit_address_, address) != address) tell_address_ns_ = 0;
 }
 
 // It ends when the record does not name it any more. An older record says nothing new.

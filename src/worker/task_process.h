@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "connectors/external/external.h"
+#include "connectors/table/commit.h"
 #include "control/job_record.h"
 #include "control/submitted_job.h"
 #include "io/child.h"
@@ -67,6 +68,8 @@ struct TaskProcessDeps {  // borrowed
   std::function<double(uint64_t held_bytes)> share_memory = nullptr;
   // See ScratchOptions. It needs a directory.
   std::function<StatusOr<std::unique_ptr<io::SortedFile>>()> create_view_file = nullptr;
+  // Makes sure that the backends of the job's views on this node find this address.
+  std::function<void(const table::CommitAddress&)> tell_commit_address = nullptr;
 };
 
 class TaskProcess final : public io::Loop {

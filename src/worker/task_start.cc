@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "connectors/table/commit.h"
 #include "worker/channel_message.h"
 #include "worker/node_message.h"
 #include "worker/tap_message.h"
@@ -102,6 +103,8 @@ io::NetworkOptions job_network(const SubmittedJob& job, const Uuid& self, const 
   options.limits.frame_bytes = node_message_bounds();
   for (const auto& [type, bytes] : channel_frame_bounds())
     RS_CHECK(options.limits.frame_bytes.emplace(type, bytes).second, "tasks and nodes share no type of frames");
+  for (const auto& [type, bytes] : table::commit_frame_bounds())
+    RS_CHECK(options.limits.frame_bytes.emplace(type, bytes).second, "commits have frame types of their own");
   for (const auto& [type, bytes] : tap_frame_bounds())
     RS_CHECK(options.limits.frame_bytes.emplace(type, bytes).second, "taps have frame types of their own");
   return options;

@@ -9,6 +9,7 @@
 #include "cli/inspect/stored_lines.h"
 #include "connectors/range/range.h"
 #include "connectors/sample/sample.h"
+#include "connectors/table/table.h"
 #include "plan/bind/inputs.h"
 #include "plan/sample/stored_sample.h"
 #include "storage/partitions.h"
@@ -82,6 +83,7 @@ uint64_t InputSample::lines() const {
 StatusOr<InputSample> sample_input(const JobSpec& job, size_t input, const StorageCall& call) {
   const SourceSpec& source = job.source_of(input);
   RS_CHECK(source.on_cluster(), "local sources were refused");
+  if (table::is_written(source)) return InputSample{SamplePart::kAll, {{}}};  // A new table is empty.
   if (source.is_generated()) return sample::is_sample(source) ? sample_of_events(source) : sample_of_range(source);
   if (source.is_external() || source.is_view())
     return make_error(ErrorId::kNotYet, "a preview does not read from " + source.scheme + ":",

@@ -126,6 +126,7 @@ class ServedRun {
     options.history = script.history;
     options.accepts_loss = script.accepts_loss;
     options.former_names = script.former_names;
+    options.is_edit = true;
     options.quarantine = run_.quarantine;  // Its default follows from the name of the last view.
     options.connect = run_.connect;
     options.view_directory = run_.view_directory;

@@ -20,7 +20,8 @@ ReferenceGroup script_statements() {
               {"CREATE TABLE name [(column [type], ...)] FROM 'SOURCE'",
                "Names a source. With a list, the table has only those columns. They are matched by name, and a "
                "value that does not fit its type is a bad line. PRIMARY KEY gives the key of a source with "
-               "changes=. Neither it nor NOT NULL is enforced.",
+               "changes=. Neither it nor NOT NULL is enforced. A table without FROM enforces both, and gets its rows "
+               "from the clients of a served job.",
                "CREATE TABLE t (amount decimal(10, 1)) FROM 'sales.csv';\n"
                "SELECT max(amount) FROM t"},
               {"CREATE [MATERIALIZED] VIEW name AS query\n"

@@ -6,6 +6,7 @@
 #include "connectors/external/external.h"
 #include "connectors/postgres/source/source_table.h"
 #include "connectors/sample/sample.h"
+#include "connectors/table/table.h"
 #include "control/release_level.h"
 #include "control/released/job_formats.h"
 #include "engine/circuit/members.h"
@@ -57,9 +58,9 @@ bool needs_capture_level(const SourceBinding& source) {
   return end.ok() && postgres::decode_source_table(end->config).value_or(postgres::SourceTable()).needs_capture_level();
 }
 
-bool has_alert_or_sample(const Graph& graph) {
+bool has_alert_or_new_source(const Graph& graph) {
   for (size_t input = 0; input < graph.inputs(); ++input)
-    if (graph.source_of(input).connector == sample::kScheme) return true;
+    if (graph.source_of(input).connector == sample::kScheme || table::is_written(graph.source_of(input))) return true;
   return std::ranges::any_of(graph.tasks, weighted::alert_of);
 }
 
@@ -90,7 +91,7 @@ uint32_t required_level(const SubmittedJob& job) {
   if (job.graph.revision > kRevision050 || has_circuit(job.graph) || !job.former_circuits.empty() ||
       job.graph.isolates_failures || job.graph.backlog_bytes > 0 ||
       std::ranges::any_of(job.graph.tasks, keeps_backlog) || !job.graph.slot_uses.empty() ||
-      std::ranges::any_of(job.graph.tasks, has_verb_of_060) || has_alert_or_sample(job.graph))
+      std::ranges::any_of(job.graph.tasks, has_verb_of_060) || has_alert_or_new_source(job.graph))
     return kLevel060;
   for (const std::vector<TaskId> starts = group_starts(job.graph); const uint32_t group : job.filled)
     if (fill_replaces_state(job.graph.tasks[starts.at(group).value])) return kLevel060;

@@ -70,6 +70,7 @@ Split Pacer::add(size_t source, const Offer& offer, int64_t now_ns) {
   bytes_ += split.end - split.begin;
   ++splits_;
   input_done_ = offer.last;
+  is_awaited_ |= offer.is_awaited;
   return split;
 }
 
@@ -120,6 +121,7 @@ bool Pacer::due(int64_t now_ns, bool live, bool settled) const {
     return bytes_ >= policy_.epoch_bytes * sources || made_ >= policy_.epoch_made_bytes ||
            splits_ >= kMostStretchedSplits;
   }
+  if (is_awaited_ && settled) return true;
   if (live) {
     return bytes_ >= policy_.live_epoch_bytes * sources || age >= policy_.live_max_ns ||
            (settled && age >= policy_.live_min_ns);
@@ -145,7 +147,7 @@ SourceRecord Pacer::close(int64_t wall_ns, size_t splits_left) {
   for (size_t s = 0; s < retired_.size(); ++s) plan.shares[s].final = retired_[s];
   SourceRecord record{.epoch = open_, .time_ns = plan.time_ns, .shares = plan.shares};
   unacknowledged_[open_] = opened_ns_;
-  first_ = false;
+  first_ = is_awaited_ = false;
   open_ = open_.next();
   return record;
 }

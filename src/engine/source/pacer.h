@@ -81,6 +81,7 @@ class Pacer {
   bool input_done_ = false;
   bool ended_ = false;  // the final epoch is closed
   bool full_ = false;
+  bool is_awaited_ = false;  // A split of the open epoch is (Offer::is_awaited).
   bool is_within_batch_ = false, ends_after_batch_ = false;
   uint64_t bytes_ = 0;  // dealt in the open epoch
   uint64_t splits_ = 0;

@@ -59,6 +59,7 @@ struct Demand {
   // windows are open. It is null in a job without clocks, and returns kNoWatermark for an input without them.
   std::function<int64_t(uint32_t input, uint64_t partition)> watermark_of = nullptr;
   uint64_t number = 0;  // The next split has at least this number. With several inputs, those of one input have gaps.
+  Epoch epoch = {};     // The open one, to which the split will belong.
 };
 
 struct Offer {
@@ -76,6 +77,7 @@ struct Offer {
   std::string_view lines = {};
   bool last = false;        // No split follows.
   int64_t appended_ns = 0;  // From a sequential source: when the lines were stored, or 0 if that is not known.
+  bool is_awaited = false;  // A client waits for these lines, so their epoch closes as soon as it can.
 };
 
 // The half of a source that finds the input and cuts it into splits. Only the pacer uses it, unless the source is

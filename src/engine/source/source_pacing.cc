@@ -176,7 +176,7 @@ Status SourceTask::take_split(const Offer& offer, int64_t now_ns) {
 }
 
 Demand SourceTask::new_demand() const {
-  Demand demand;
+  Demand demand{.epoch = pacer_ ? pacer_->open() : reading_epoch()};
   if (!time_.has_clocks()) return demand;
   demand.watermark_of = [this](uint32_t input, uint64_t partition) {
     return time_.pins_files() ? skew_.watermark_of(partition) : time_.watermark_of(input, partition);

@@ -103,6 +103,11 @@ void Admission::decide() {
     return finish(JobAnswer{.jobs = {job_info(earlier->record, host_.deps().clock.wall_ns())}, .outcome = "started"});
   const KnownJob* named = jobs.resolve(request_.name);
   if (named != nullptr && !request_.fresh) return continue_job(named->record);
+  if (named != nullptr && named->record.kept && has_written_tables(named->record) && !request_.accepts_loss)
+    return finish(make_error(
+        ErrorId::kWrittenRowsLost,
+        "--fresh would discard the rows that clients have written to the tables of " + request_.name,
+        {{"next", absl::StrCat("continue it with rainstorm resume ", request_.name, ", or add --accept-loss")}}));
   if (named == nullptr || has_ended(named->record.state)) return start_job();
   finish(make_error(ErrorId::kJobRunning,
                     absl::StrCat(request_.name, " is still running as ", named->record.id, ", so it was not replaced"),

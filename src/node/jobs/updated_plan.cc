@@ -324,7 +324,8 @@ class UpdatePlanner {
                                .accepts_loss = request_.accepts_loss,
                                .examine = [this](size_t input, uint32_t) { return examine(input); },
                                .wall_ns = setting_.wall_ns,
-                               .former_names = request_.former_names};
+                               .former_names = request_.former_names,
+                               .is_edit = !request_.replaces.empty()};
     RS_ASSIGN_OR_RETURN(planned, plan_update(old, new_job(), change, plan_options()));
     if (planned.change.replayed.empty()) return std::move(planned);
     for (const size_t input : planned.change.replayed) RS_RETURN_IF_ERROR(begin_replay(input));

@@ -1,5 +1,6 @@
 #include "base/rules.h"
 #include "connectors/sample/sample.h"
+#include "connectors/table/table.h"
 #include "plan/lowering/circuits.h"
 #include "plan/plan.h"
 
@@ -292,6 +293,7 @@ class Planner {
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
     if (source.scheme == "tail") bound.source.config = tail_config(source.settings);
     if (sample::is_sample(source)) bound.source.config = sample::config_of(source);
+    if (table::is_written(source)) bound.source.config = table::config_of(table::definition_of(source).value());
     RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
     bind_table_records(job_, input, bound.files, &bound.source);
     if (!source.table || options_.cluster || is_live(source) || bound.files.empty()) return bound;

@@ -12,6 +12,7 @@
 #include "connectors/external/connection.h"
 #include "connectors/kafka/schemas/settings.h"
 #include "connectors/sample/sample.h"
+#include "connectors/table/table.h"
 #include "io/local_path.h"
 #include "plan/bind/capture.h"
 #include "plan/bind/partitioned_output.h"
@@ -95,9 +96,10 @@ Token place_of_table(Token word, bool of_sink) {
   RS_CHECK(colon > 0, "the word starts with a format");
   const std::string place = word.text.substr(colon);
   const SourceConnector* const source = source_of(place);
-  const bool has_scheme =
-      of_sink ? sink_named(scheme_of(place)) != nullptr
-              : source != nullptr && (source->location != Location::kGenerated || sample::names_sample(place));
+  const bool has_scheme = of_sink
+                              ? sink_named(scheme_of(place)) != nullptr
+                              : source != nullptr && (source->location != Location::kGenerated ||
+                                                      sample::names_sample(place) || source->scheme == table::kScheme);
   const char* const scheme = has_scheme ? "" : "file:";
   word.text = place != "-" ? scheme + place : of_sink ? "stdout:" : "stdin:";
   word.pattern = scheme + word.pattern.substr(std::min(colon, word.pattern.size()));
@@ -309,11 +311,12 @@ Status JobParser::source(TokenSpan element, std::string_view scheme) {
   const SourceConnector* connector = source_of(element.front().text);
   if (connector == nullptr) return unknown_scheme(element.front(), scheme, true);
   own_source().scheme = connector->scheme;
-  const bool is_sample = sample::is_sample(own_source());
-  if ((connector->gives_rows || is_sample) && own_source().format == TableFormat::kNone)
+  const bool is_json = sample::is_sample(own_source()) || table::is_written(own_source());
+  if ((connector->gives_rows || is_json) && own_source().format == TableFormat::kNone)
     own_source().format = TableFormat::kJson;
-  if (is_sample && (own_source().format != TableFormat::kJson || own_source().codec != nullptr))
-    return fail(ErrorId::kBadSource, element.front(), "sample: gives only JSON", "remove the format before it");
+  if (is_json && (own_source().format != TableFormat::kJson || own_source().codec != nullptr))
+    return fail(ErrorId::kBadSource, element.front(), own_source().scheme + ": gives only JSON",
+                "remove the format before it");
   size_t names = 0;
   for (const Token& word : element) {
     if (connector->location == Location::kExternal && sets_secret(word)) return at_word(word, password_in_job());
@@ -327,6 +330,7 @@ Status JobParser::source(TokenSpan element, std::string_view scheme) {
                   "only file:, tail: and hydfs: may be given several times");
   }
   if (own_source().is_view()) own_source().settings.try_emplace("changes", "on");
+  if (table::is_written(own_source())) return at_word(element.front(), table::definition_of(own_source()).status());
   if (!connector->has_messages) return Ok();
   const SourceSpec& own = own_source();
   return at_word(element.front(),

@@ -14,6 +14,7 @@
 #include "plan/stored/stored_plan.h"
 #include "sim/changes/changing_ends.h"
 #include "sim/changes/failing_tables.h"
+#include "sim/changes/written_tables.h"
 
 namespace rs::sim {
 namespace {
@@ -185,6 +186,7 @@ ChangeLogOptions draw_changing_input(const Workload& workload, io::SimRandom* ra
 Job make_changing_job(const Workload& workload, io::SimWorld* world, Verdict* verdict) {
   for (const char* anchor : {"out/anchor", "state/anchor", "scratch/anchor"}) world->disk.put(anchor, "");
   if (workload.knob("failing_tables").low > 0) return make_job_with_failing_tables(workload, world, verdict);
+  if (workload.knob("written_tables").low > 0) return make_job_with_written_tables(workload, world, verdict);
   world->disk.put(std::string(kLookupPath), std::string(kLookupText));
   io::SimRandom random(world->seed, "changing job");
   ChangeLogOptions input = draw_changing_input(workload, &random);

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/rules.h"
+#include "connectors/table/table.h"
 #include "operators/planning/named_columns.h"
 #include "sql/algebra/decorrelate.h"
 #include "sql/algebra/keys.h"
@@ -109,6 +110,9 @@ Table Binder::source(const SourceString& string, uint32_t at) {
   std::shared_ptr<const Source>& described = sources_[string];
   if (described == nullptr) {
     StatusOr<Source> found = describe_source(string, access_, *builder_.rules);
+    if (found.ok() && table::is_written(found->pipeline.source) && !string.is_stored)
+      found =
+          make_error(ErrorId::kQuery, "table: cannot be read directly", {{"next", "name the table without quotes"}});
     if (!found.ok()) builder_.fail(at, found.status());
     described = std::make_shared<const Source>(std::move(found).value_or(Source{.names = {"error"}}));
   }

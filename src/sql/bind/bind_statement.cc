@@ -10,6 +10,7 @@
 #include "connectors/alert.h"
 #include "plan/job.h"
 #include "plan/syntax/job_text.h"
+#include "rows/expr/caret.h"
 #include "rows/expr/lexer.h"
 #include "rows/value/convert.h"
 #include "sql/bind/binder.h"
@@ -18,6 +19,8 @@
 #include "sql/bind/ends.h"
 #include "sql/bind/functions.h"
 #include "sql/bind/time_functions.h"
+#include "sql/written_table.h"
+#include "views/definition.h"
 
 namespace rs::sql {
 namespace {
@@ -167,25 +170,52 @@ void Binder::define(const Statement& statement, Table table) {
     builder_.fail(name.at, "`" + name.text + "` already exists", "choose another name, or write CREATE OR REPLACE");
   check_time_to_live(statement, table.relation);
   for (Definition& replaced : definitions_) replaced.is_served &= !has_name(replaced);
-  const bool is_served =
-      statement.kind == Statement::Kind::kTable ? table.relation->has_changes : statement.is_materialized;
+  const bool is_served = statement.kind == Statement::Kind::kTable ? table.relation->has_changes || statement.is_written
+                                                                   : statement.is_materialized;
   definitions_.push_back({.name = name.text, .table = std::move(table), .at = name.at, .is_served = is_served});
 }
 
-Table Binder::declared_table(const Statement& statement) {
+Table Binder::written_source(const Statement& statement) {
+  const Name& name = statement.definition.name;
+  const StatusOr<WrittenTable> written = written_table(statement);
+  if (const auto placed = rows::placed_error(written.status())) builder_.fail(placed->offset, written.status());
+  if (const Status valid = views::check_view_name(name.text); !valid.ok()) builder_.fail(name.at, valid);
+  if (!serves_views_)
+    builder_.fail(name.at, "this table has no source, and no client could write it, because the script is not served",
+                  "name a source, as in FROM 'orders.csv'; or add --state NAME --listen PORT, or on a cluster --serve");
+  if (builder_.failed()) return {builder_.range(1)};
+  Table rows = source({.text = table::source_text(written.value().definition), .is_stored = true}, name.at);
+  for (NamedColumn& column : rows.columns)  // The notation of types omits this mark.
+    if (const DataType* const type = written->definition.columns.member(column.name()); type && is_jsonb(*type))
+      builder_.facts(column.value.column).type.scale = column.value.type.scale = type->scale;
+  return rows;
+}
+
+Table Binder::source_of_table(const Statement& statement) {
+  if (statement.is_written) return written_source(statement);
   SourceString string{.text = statement.text.text, .primary_key = statement.primary_key};
-  for (const auto& [name, definition] : statement.columns) {
+  for (const ColumnDefinition& column : statement.columns) {
+    const Name& name = column.name;
+    const Syntax& definition = column.value;
     if (definition.target == nullptr || !builder_.rules->has_typed_change_keys ||
         string.text.find("changes=") == std::string::npos)
       continue;
     DataType& type = string.declared_columns.emplace_back(definition.target->named(name.text));
     type.is_inferred = type.is_timestamp() && type.has_zone() && !builder_.time_zone.empty();  // See typed_key.cc.
   }
-  Block block{.table = source(string, statement.text.at), .clause = "CREATE TABLE"};
+  return source(string, statement.text.at);
+}
+
+Table Binder::declared_table(const Statement& statement) {
+  Block block{.table = source_of_table(statement), .clause = "CREATE TABLE"};
   if (statement.columns.empty() && !statement.watermark) return block.table;
   Table table;
   std::vector<Output> outputs;
-  for (const auto& [name, definition] : statement.columns) {
+  for (const ColumnDefinition& column : statement.columns) {
+    const Name& name = column.name;
+    // A written row has the declared types already.
+    const Syntax as_written{.kind = Syntax::Kind::kColumn, .text = name.text, .path = {{name.text}}, .at = name.at};
+    const Syntax& definition = statement.is_written ? as_written : column.value;
     std::vector<Expr> arguments;
     for (const Syntax& argument : definition.arguments) arguments.push_back(expression(argument, &block));
     const Expr value = definition.target != nullptr ? bind_cast(definition, std::move(arguments), true, &builder_)

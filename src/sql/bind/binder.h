@@ -108,6 +108,8 @@ class Binder {
   void define(const Statement& statement, Table table);
   void apply_setting(const Statement& statement);
   Table declared_table(const Statement& statement);
+  Table source_of_table(const Statement& statement);
+  Table written_source(const Statement& statement);
   Table table_names(uint32_t at);
   void add_sink(const Statement& statement);
   std::vector<std::pair<std::string, ColumnId>> result_columns(const Table& table, uint32_t at);

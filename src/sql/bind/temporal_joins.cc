@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/rules.h"
 #include "connectors/changes.h"
+#include "connectors/table/table.h"
 #include "plan/job.h"
 #include "plan/syntax/job_text.h"
 #include "sql/algebra/rewrites.h"
@@ -107,6 +108,9 @@ class VersionFinder {
     if (!source.key || !source.pipeline.steps.empty() || format == ChangeFormat::kWeights)
       return builder_.fail(at_, "these changes do not say which row an update replaces",
                            "read a table that has a primary key with changes=on, upserts or debezium, and no stages");
+    if (table::is_written(source.pipeline.source))
+      return builder_.fail(at_, "a table that clients write keeps no earlier versions of its rows",
+                           "write AS OF proctime(), or insert each version into a table without a primary key");
     const bool is_timed = builder_.rules->ends_versions_at_deletion;
     source.pipeline.source.settings["history"] = is_timed ? "timed" : "on";
     source.job = one_line(job_of(source.pipeline).value_or(JobSpec()));

@@ -130,7 +130,9 @@ struct Query {
 
 struct ColumnDefinition {
   Name name;
-  Syntax value;  // The column, within the cast to its type if it has one.
+  Syntax value;                               // The column, within the cast to its type if it has one.
+  std::string type = {}, default_value = {};  // As they were written.
+  bool is_required = false;
 };
 
 struct Statement {
@@ -142,6 +144,7 @@ struct Statement {
   bool analyzes = false;       // It is EXPLAIN ANALYZE.
   bool lists_tables = false;   // It is SHOW TABLES, a kQuery without a definition.
   bool is_alert = false;       // It is CREATE ALERT, which is a kCopy like CREATE SINK.
+  bool is_written = false;     // It is a kTable without a source (sql/written_table.h).
   NamedQuery definition = {};  // A table and a setting have only the name, and a query and COPY only the query.
   // The source, the sink, or the value of a setting. An index has its name here, and its table as its definition.
   Name text = {};

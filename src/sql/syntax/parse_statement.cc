@@ -108,17 +108,7 @@ void ScriptParser::create(Statement* statement) {
     statement->definition.query = query();
     return;
   }
-  statement->kind = Statement::Kind::kTable;
-  if (const uint32_t opened = token_.begin; accept("(")) {
-    do table_element(statement);
-    while (accept(",") && !at(")"));
-    close(opened);
-  }
-  if (at("with"))
-    refuse("CREATE TABLE ... WITH ('connector' = ...)",
-           "name the source and its options: FROM 'json:kafka://prod/orders'");
-  expect("from", "a table holds no rows of its own, so name their source: FROM 'orders.csv'");
-  statement->text = quoted_text("a source", kForms);
+  create_table(statement);
 }
 
 void ScriptParser::view_options(Statement* view) {
@@ -151,35 +141,6 @@ void ScriptParser::create_index(Statement* statement) {
     if (at_any({"asc", "desc"})) advance();
   } while (accept(","));
   expect(")", kForm);
-}
-
-// The primary key identifies the rows of a source with changes=. Otherwise, constraints are not enforced.
-void ScriptParser::table_element(Statement* table) {
-  if (at("watermark") && peek().keyword == "for") {
-    advance();
-    advance();
-    Name column = identifier("the name of a column");
-    expect("as", "write WATERMARK FOR ts AS ts - INTERVAL '5 seconds'");
-    table->watermark = {std::move(column), expression()};
-    return;
-  }
-  if (!at("primary") || peek().keyword != "key") {
-    Name name = identifier("the name of a column");
-    Syntax value = node(Syntax::Kind::kColumn, name.text, name.at);
-    value.path = {{name.text}};
-    if (at("as")) refuse("a computed column", "compute it in CREATE VIEW; a window takes proctime() directly");
-    if (!at_any({",", ")", "primary", "not"})) value = cast("cast", std::move(value), token_.begin);
-    table->columns.push_back({std::move(name), std::move(value)});
-  }
-  while (at_any({"primary", "key", "not", "null", "unique", "enforced"})) {
-    const bool is_key = at("key");
-    advance();
-    const std::vector<Name> names = identifiers_if_enclosed();
-    for (const Name& name : is_key ? names : std::vector<Name>()) table->primary_key.push_back(name.text);
-    if (is_key && names.empty() && !table->columns.empty()) table->primary_key = {table->columns.back().name.text};
-  }
-  if (at_any({"default", "check", "references", "generated"}))
-    refuse(absl::AsciiStrToUpper(token_.text), "declare only a name, or a name and a type");
 }
 
 void ScriptParser::create_sink(Statement* statement) {

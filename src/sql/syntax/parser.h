@@ -40,18 +40,27 @@ class ScriptParser final : public rows::SyntaxParser {
     bool has_scoped_argument = false;
   };
 
+  struct Constraints {  // The offsets of those that only some tables can have.
+    std::optional<uint32_t> unique = {}, default_value = {}, second_key = {};
+  };
+
   // These are defined in parse_statement.cc.
   Statement statement();
   void create(Statement* statement);
   void view_options(Statement* view);
   void create_index(Statement* statement);
-  void table_element(Statement* table);
   void create_sink(Statement* statement);
   void copy(Statement* statement);
   void copied_rows(Statement* statement);
   void copy_target(Statement* statement, std::string_view form);
   NamedValue copy_option(bool is_enclosed);
   void setting(Statement* statement);
+
+  // These are defined in parse_table.cc.
+  void create_table(Statement* table);
+  void table_element(Statement* table, Constraints* constraints);
+  void column_definition(Statement* table);
+  std::string default_value();
 
   // These are defined in parse_query.cc.
   bool at_query() const { return begins_query(token_); }
