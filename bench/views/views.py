@@ -30,6 +30,9 @@ from harness.servers.postgres_server import PostgresServer, programs
 OURS, PEER = "RainStorm", "PostgreSQL 15"
 LOOKUP = "SELECT balance FROM accounts WHERE id = "
 CLIENTS, CHANGES_PER_S, PATIENCE_S = 4, 10_000, 120
+WRITERS = 16
+WRITTEN = ("CREATE TABLE events (id bigint, balance bigint, note text);"
+           "CREATE TABLE accounts (id bigint PRIMARY KEY, balance bigint, note text)")
 
 
 class Job:
@@ -117,10 +120,10 @@ def updating(server: Any, rows: int, rates: list[float]) -> Iterator[None]:
 
 
 def pgbench(folder: Path, url: str, rows: int, seconds: int, query: str = LOOKUP + ":id",
-            mode: str = "prepared") -> tuple[float, float]:
+            mode: str = "prepared", clients: int = CLIENTS) -> tuple[float, float]:
     """Returns the queries a second, and their 99th percentile in milliseconds."""
     (folder / "lookup.sql").write_text(f"\\set id random(1, {rows})\n{query}\n")
-    said = subprocess.run([programs() / "pgbench", "-n", "-M", mode, "-c", str(CLIENTS), "-j", "2", "-T", str(seconds),
+    said = subprocess.run([programs() / "pgbench", "-n", "-M", mode, "-c", str(clients), "-j", "2", "-T", str(seconds),
                            "-f", "lookup.sql", "--log", "--sampling-rate", "0.2", url],
                           cwd=folder, check=True, capture_output=True, text=True)
     times = []
@@ -401,6 +404,11 @@ def statements(options: argparse.Namespace) -> Result:
                         "the file gets 5,000 changes a second, and a client notes the longest time until one of them shows.")
 
 
+def cluster_url(cluster: RunningCluster, job: str) -> str:
+    port = cluster.call(cluster.names[0], "GET", "/api/v1/status")["sql"].rpartition(":")[2]
+    return f"postgresql://bench:{Path(cluster.path('token')).read_text().strip()}@127.0.0.1:{port}/{job}?sslmode=disable"
+
+
 def two_nodes(options: argparse.Namespace) -> Result:
     """The same statements on two nodes"""
     found = Statements(options)
@@ -410,8 +418,7 @@ def two_nodes(options: argparse.Namespace) -> Result:
                 cluster.run("stream", "create", name)
             append = cluster.argv("stream", "append", "-q", "log")
             subprocess.run(append, input=found.log, text=True, check=True)
-            port = cluster.call(cluster.names[0], "GET", "/api/v1/status")["sql"].rpartition(":")[2]
-            url = f"postgresql://bench:{Path(cluster.path('token')).read_text().strip()}@127.0.0.1:{port}/shop?sslmode=disable"
+            url = cluster_url(cluster, "shop")
             with found.timed("first load"):
                 cluster.submit("--serve", "--name", "shop", found.SCRIPT.replace("tail:", "stream:"))
                 await_balance(url, found.rows - 1, 0)
@@ -426,6 +433,53 @@ def usage_of(pids: list[int]) -> tuple[float, float]:
     sizes = [re.findall(r"^Pss: +(\d+)", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE)[0] for pid in pids]
     ticks = [Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13] for pid in pids]
     return sum(map(int, sizes)) * 1024 / 1e6, sum(int(user) + int(system) for user, system in ticks) / os.sysconf("SC_CLK_TCK")
+
+
+def write_rates(folder: Path, url: str, rows: int, seconds: int) -> dict[str, float]:
+    """The tables of WRITTEN must be empty."""
+    data = "".join(f"{n},{n % 1000},note {n}\n" for n in range(1, rows + 1)).encode()
+    found = {}
+    with require("psycopg").connect(url, autocommit=True) as connection:
+        for name in ("events", "accounts"):
+            start = time.monotonic()
+            with connection.cursor().copy(f"COPY {name} FROM STDIN CSV") as copy:
+                copy.write(data)
+            found[f"COPY {'with' if name == 'accounts' else 'without'} a key, rows/s"] = rows / (time.monotonic() - start)
+            if connection.execute(f"SELECT count(*) FROM {name}").fetchone() != (rows,):
+                raise OSError(f"{name} lacks rows")
+    for verb, statement in (("INSERT", "INSERT INTO events VALUES (:id, 1, 'note')"),
+                            ("UPDATE", "UPDATE accounts SET balance = balance + 1 WHERE id = :id")):
+        found[f"{verb}, commits/s"], _ = pgbench(folder, url, rows, seconds, statement, clients=WRITERS)
+    return found
+
+
+def writes(options: argparse.Namespace) -> Result:
+    """COPY and single commits into tables without a source"""
+    rows, seconds = (10_000, 1) if options.short else (300_000, 4)
+    races: dict[str, dict[str, list[float]]] = {name: defaultdict(list) for name in (OURS, OURS + ", three nodes", PEER)}
+    with PostgresServer({}) as server:
+        for _ in range(MIN_RUNS):
+            with server.connect() as connection:
+                connection.execute("DROP TABLE IF EXISTS events, accounts;" + WRITTEN)
+            with running(options, server, WRITTEN) as job, RunningCluster(options.binary, 3) as cluster:
+                cluster.submit("--serve", "--name", "shop", WRITTEN)
+                for name, url in zip(races, (job.url, cluster_url(cluster, "shop"), server.conninfo())):
+                    await_table(url, "events")
+                    for column, value in write_rates(job.folder, url, rows, seconds).items():
+                        races[name][column].append(value)
+    return result_of(f"One COPY loads {rows:,} rows of CSV with three columns. Then pgbench sends prepared statements of one row "
+                     f"with {WRITERS} clients for {seconds} s, each of which is a transaction. All commits are synced to disk, "
+                     "and the three nodes keep three copies. The servers and the clients share the cores.", races)
+
+
+def await_table(url: str, name: str) -> None:
+    deadline = time.monotonic() + PATIENCE_S
+    while time.monotonic() < deadline:
+        with contextlib.suppress(require("psycopg").Error), require("psycopg").connect(url, autocommit=True) as reader:
+            reader.execute(f"SELECT count(*) FROM {name}")
+            return
+        time.sleep(0.05)
+    raise OSError(f"the table {name} is not served")
 
 
 def many(options: argparse.Namespace) -> Result:
@@ -466,5 +520,5 @@ def many(options: argparse.Namespace) -> Result:
 
 
 if __name__ == "__main__":
-    PARTS = [lookups, indexed, freshness, changes, recovery, fill, statements, two_nodes, many]
+    PARTS = [lookups, indexed, freshness, changes, recovery, fill, statements, two_nodes, writes, many]
     sys.exit(measure_parts("views", command_line("views", __doc__, PARTS).parse_args()))
