@@ -250,5 +250,14 @@ struct Rules {
   bool has_snapshots = true;
   // The position of tail: names a log that has vanished, so that an update knows of the loss.
   bool records_abandoned_logs = true;
+
+  // Change capture.
+
+  // The type `money` has as many decimals as in its database, and not always two.
+  bool reads_money_by_locale = true;
+  // An event spells NaN and the infinities as strings, and names the nulls that are JSON's.
+  bool keeps_values_in_events = true;
+  // A column that is null in all rows is added to a followed table without copying that again.
+  bool adds_null_columns = true;
 };
 }  // namespace rs

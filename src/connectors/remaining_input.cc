@@ -173,8 +173,9 @@ StatusOr<RemainingInput> remaining_input(const SourceAddress& source, const Reso
 }
 
 bool is_harmless_setting(std::string_view setting) {
-  return setting.starts_with("group=") || setting.starts_with("every=") || setting == "truncate=delete" ||
-         setting == "from=oldest" || setting == "format=lines" || setting.starts_with("on_error=");
+  for (const char* name : {"group=", "every=", "on_error=", "recopy=", "bad_values=", "messages=", "failover="})
+    if (setting.starts_with(name)) return true;
+  return setting == "truncate=delete" || setting == "from=oldest" || setting == "format=lines";
 }
 
 StatusOr<std::optional<std::string>> respelled_config(const SourceAddress& source, const std::string& config,

@@ -85,6 +85,9 @@ Status with_way_out(const Status& status, const RunFacts& run) {
     details.emplace_back("note", "the update fails on a row that the job holds, and has not taken effect");
     return make_error(report.row->id, report.message, details);
   }
+  // A quarantine cannot take the row of a followed table, which the error names by its key.
+  if (report.row->id == ErrorId::kLineTooLong && !report.details.empty() && report.details[0].first == "key")
+    return status;
   const bool of_tuple = is_tuple_error(report.row->id);
   if (options.state && options.quarantine.empty() && !of_tuple && is_row_failure(status)) {
     ErrorDetails details = report.details;

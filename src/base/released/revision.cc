@@ -21,6 +21,7 @@ constexpr void before_revision_5(Rules& r) {
   r.derives_join_keys = r.orders_joins_by_keys = r.joins_weighted_ranges = r.accumulates_live_values = false;
   r.reads_footer_totals = r.has_circuits = r.has_binary_rows = r.lists_current_rows = false;
   r.isolates_failures = false;
+  r.reads_money_by_locale = r.keeps_values_in_events = r.adds_null_columns = false;
 }
 
 constexpr void before_revision_4(Rules& r) { r.bounds_live_joins = r.has_source_lanes = r.logs_results_once = false; }

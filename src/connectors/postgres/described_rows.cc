@@ -54,6 +54,12 @@ std::string table_member(const SourceTable& table, bool is_exact) {
   return absl::StrCat("\"", kTableMember, "\":\"", absl::WebSafeBase64Escape(write_fields(std::move(described))), "\"");
 }
 
+std::string in_edition(std::string member, uint32_t edition) {
+  return edition == 0 ? member : member.insert(member.size() - 1, absl::StrCat(".", edition));
+}
+
+std::string as_extension(std::string member) { return member.insert(member.size() - 1, ".+"); }
+
 std::string_view description_in(std::string_view row) {
   const size_t end = row.starts_with(kRowStart) ? row.find('"', kRowStart.size()) : std::string_view::npos;
   return end == std::string_view::npos ? "" : row.substr(kRowStart.size(), end - kRowStart.size());
@@ -67,6 +73,7 @@ std::string_view members_after_description(std::string_view row) {
 }
 
 std::optional<SourceTable> decode_description(std::string_view description) {
+  description = description.substr(0, description.find('.'));
   std::string bytes;
   DescribedTable described;
   if (!absl::WebSafeBase64Unescape({description.data(), description.size()}, &bytes) || !read_fields(bytes, &described))

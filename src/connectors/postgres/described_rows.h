@@ -13,7 +13,12 @@ constexpr char kTableMember[] = "#table";
 
 // Returns the member with its name. Unless `is_exact`, it changes only if the job's type of a column does.
 std::string table_member(const SourceTable& table, bool is_exact = false);
-// Returns the value of that member, or an empty text if the JSON object does not begin with it.
+// Any new edition makes all rows of the table differ from those that the job has. The first adds nothing to the member.
+std::string in_edition(std::string member, uint32_t edition);
+// Returns the member of a mark that only announces columns which are null in all rows. No rows need to follow it.
+std::string as_extension(std::string member);
+inline bool is_extension(std::string_view description) { return description.ends_with(".+"); }
+// Returns the value of the member, or an empty text if the JSON object does not begin with it.
 std::string_view description_in(std::string_view row);
 std::string_view members_after_description(std::string_view row);  // They end with the closing brace.
 std::optional<SourceTable> decode_description(std::string_view description);

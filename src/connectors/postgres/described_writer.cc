@@ -37,6 +37,12 @@ bool has_type(const TableColumn& existing, const std::string& type) {
 
 void DescribedWriter::begin() {
   for (const auto& [description, writer] : writers_) writer->begin(true);
+  note_dropped_copies();
+}
+
+void DescribedWriter::note_dropped_copies() {
+  for (auto& [table, note] : dropped_)
+    if (!note.empty()) notes_.push_back(std::exchange(note, {}));
 }
 
 Status DescribedWriter::write(std::string_view lines, WriteMode mode) {
@@ -58,16 +64,36 @@ Status DescribedWriter::write_tables(std::string_view lines) {
   std::vector<std::string_view> marks;
   for_each_line(lines, [&](std::string_view line) {
     const std::string_view row = line.substr(1);
-    if (!is_table_mark(row)) tables[description_in(row)].append(line).push_back('\n');
-    if (is_table_mark(row) && line[0] == '+') marks.push_back(description_in(row));
+    const bool is_new_mark = is_table_mark(row) && line[0] == '+';
+    if (is_new_mark && !is_extension(description_in(row)))
+      marks.push_back(description_in(row));
+    else if (is_new_mark || !is_table_mark(row))
+      tables[description_in(row)].append(line).push_back('\n');
   });
   for (const std::string_view description : marks) RS_RETURN_IF_ERROR(prepare(description));
   for (const auto& [description, rows] : tables) {
     RS_ASSIGN_OR_RETURN(writer, writer_of(description));
     current_.table = writer->table();
-    RS_RETURN_IF_ERROR(writer->write(rows));
-    RS_RETURN_IF_ERROR(writer->end_statement());
+    const Status written = is_extension(description) ? writer->extend_for(rows.substr(1)) : writer->write(rows);
+    RS_RETURN_IF_ERROR(written.ok() ? writer->end_statement() : skip_if_dropped(description, written));
   }
+  // A mark may follow deletions, and create their table again.
+  if (!tables.empty() && lines.starts_with('+') && marks.empty()) note_dropped_copies();
+  return Ok();
+}
+
+// The job has recorded these rows, so an error would keep it from reaching the mark that creates the copy again.
+Status DescribedWriter::skip_if_dropped(std::string_view description, const Status& written) {
+  if (error_id(written) != ErrorId::kDataLoss && error_id(written) != ErrorId::kTableUnfit) return written;
+  const StatusOr<std::optional<Table>> existing = read_table(&session_, current_.table, false);
+  if (!existing.ok() || existing->has_value()) return written;
+  RS_ASSIGN_OR_RETURN(source, described_table(description));
+  dropped_.try_emplace(
+      current_.table,
+      absl::StrCat(
+          "table ", current_.table.text(),
+          " has been dropped or renamed, so the job skips its changes; to copy it again, update the job with recopy=",
+          source.name.name, " after its source, or name the table there once more"));
   return Ok();
 }
 
@@ -100,6 +126,7 @@ Status DescribedWriter::prepare(std::string_view description) {
   const TableName& name = current_.table = target.table;
   const std::vector<std::string>& key = target.shape.key;
   std::erase_if(writers_, [&name](const auto& writer) { return writer.second->table() == name; });
+  dropped_.erase(name);
   RS_ASSIGN_OR_RETURN(columns, missing_columns({}, target.shape, ""));
   RS_ASSIGN_OR_RETURN(existing, read_table(&session_, name, true));
   const std::string comment = kCopyComment + pattern_.job;

@@ -29,7 +29,7 @@ constexpr const char* kSetUpTransaction = R"(SELECT set_config('application_name
     ELSE current_setting('synchronous_commit') END, true),
   set_config('lock_timeout', '2s', true), set_config('statement_timeout', '0', true),
   set_config('idle_in_transaction_session_timeout', '60s', true), set_config('extra_float_digits', '1', true),
-  set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true),
+  set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true), set_config('array_nulls', 'on', true),
   CASE WHEN current_setting('transaction_timeout', true) <> '' THEN set_config('transaction_timeout', '0', true) END)";
 
 bool mentions_any(std::string_view text, std::initializer_list<std::string_view> parts) {
@@ -101,6 +101,8 @@ Status reading_error(const SqlError& error, const std::string& server) {
   ErrorDetails details;
   if (!error.detail.empty()) details.emplace_back("detail", short_line(error.detail));
   details.emplace_back("sqlstate", error.state);
+  if (std::ranges::count(kUntranslatableText, error.state) > 0)
+    details.emplace_back("next", "correct or delete the row that has those bytes; then run or resume the job");
   return make_error(is_in_any_class(error, {"42", "3F"}) ? ErrorId::kTableNotFollowed : ErrorId::kServerRefused,
                     absl::StrCat("could not read from PostgreSQL at ", server, ": ", cause), details);
 }

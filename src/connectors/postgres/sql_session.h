@@ -15,6 +15,9 @@ inline bool has_one_value(const SqlRows& rows, std::string_view value) {
   return rows.size() == 1 && rows[0].size() == 1 && rows[0][0] == value;
 }
 
+// The SQLSTATEs with which a server refuses to send a stored text as UTF-8.
+constexpr std::string_view kUntranslatableText[] = {"22021", "22P05"};
+
 // Unless the connection says otherwise, a server on another machine must present a certificate for its name.
 Keywords session_keywords(const Connection& connection, const std::string& database);
 

@@ -131,6 +131,11 @@ bool TableWriter::take_description(std::string_view row) {
   return true;
 }
 
+Status TableWriter::extend_for(std::string_view mark) {
+  take_description(mark);
+  return adapt_to("");
+}
+
 Status TableWriter::widen_column() {
   const std::string change =
       absl::StrCat(" ALTER ", quote_name(reader_->unknown_member()), " TYPE ", std::string(reader_->needed_type()));

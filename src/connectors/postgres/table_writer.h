@@ -31,6 +31,7 @@ class TableWriter {
   void begin(bool has_commits);
   Status write(std::string_view lines);
   Status try_write(std::string_view lines);  // See WriteMode::kTrial.
+  Status extend_for(std::string_view mark);  // Adds the columns that it describes (described_rows.h).
   Status end_statement();                    // Must precede any other use of the session.
   Status finish();                           // Must precede the commit.
 

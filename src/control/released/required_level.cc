@@ -58,6 +58,17 @@ bool needs_capture_level(const SourceBinding& source) {
   return end.ok() && postgres::decode_source_table(end->config).value_or(postgres::SourceTable()).needs_capture_level();
 }
 
+// An update can add these settings to a job of an earlier revision.
+bool has_capture_setting_of_060(const Graph& graph) {
+  for (size_t input = 0; input < graph.inputs(); ++input) {
+    const SourceBinding& source = graph.source_of(input);
+    const StatusOr<ExternalEnd> end = decode_end(source.connector == "postgres" ? source.config : "");
+    for (const char* name : {"recopy", "bad_values", "messages", "failover"})
+      if (end.ok() && end->settings.contains(name)) return true;
+  }
+  return false;
+}
+
 bool has_alert_or_new_source(const Graph& graph) {
   for (size_t input = 0; input < graph.inputs(); ++input)
     if (graph.source_of(input).connector == sample::kScheme || table::is_written(graph.source_of(input))) return true;
@@ -91,7 +102,8 @@ uint32_t required_level(const SubmittedJob& job) {
   if (job.graph.revision > kRevision050 || has_circuit(job.graph) || !job.former_circuits.empty() ||
       job.graph.isolates_failures || job.graph.backlog_bytes > 0 ||
       std::ranges::any_of(job.graph.tasks, keeps_backlog) || !job.graph.slot_uses.empty() ||
-      std::ranges::any_of(job.graph.tasks, has_verb_of_060) || has_alert_or_new_source(job.graph))
+      std::ranges::any_of(job.graph.tasks, has_verb_of_060) || has_alert_or_new_source(job.graph) ||
+      has_capture_setting_of_060(job.graph))
     return kLevel060;
   for (const std::vector<TaskId> starts = group_starts(job.graph); const uint32_t group : job.filled)
     if (fill_replaces_state(job.graph.tasks[starts.at(group).value])) return kLevel060;

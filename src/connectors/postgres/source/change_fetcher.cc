@@ -11,14 +11,23 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "connectors/postgres/source/fetcher.h"
+#include "connectors/postgres/source/server_upgrade.h"
 #include "connectors/postgres/source/slot_checks.h"
 #include "connectors/postgres/source/table_copier.h"
+#include "connectors/postgres/source/table_review.h"
 
 namespace rs::postgres {
 namespace {
 using MessageKind = StreamMessage::Kind;
 constexpr size_t kMostMessagesAtOnce = 100'000;  // Messages without rows do not fill a batch.
 constexpr size_t kMostDeferredBatches = 4;       // After so many bytes, the stream waits for the end of a copy.
+
+bool is_untranslatable(const Status& error) {
+  return error_id(error) == ErrorId::kServerRefused &&
+         std::ranges::any_of(report_of(error).details, [](const auto& detail) {
+           return detail.first == "sqlstate" && std::ranges::count(kUntranslatableText, detail.second) > 0;
+         });
+}
 
 class ChangeFetcher final : public Fetcher {
  public:
@@ -46,6 +55,7 @@ class ChangeFetcher final : public Fetcher {
       return status;
     }
     fetched.held_bytes = slot_.held_bytes;
+    if (is_silent_) fetched.awaited_standbys = slot_.awaited_standbys;
     fetched.is_standby = is_standby_;
     fetched.is_caught_up = is_silent_ && !overlap_ && position_.lsn >= slot_.log_end;
     fetched.notes = tables_.take_notes();
@@ -85,6 +95,7 @@ class ChangeFetcher final : public Fetcher {
     }
     RS_ASSIGN_OR_RETURN(has_batch, read());
     if (!has_batch) return Ok();
+    if (horizon_.lsn != 0 && position_.lsn >= horizon_.lsn && !overlap_) position_.horizon = horizon_.transaction;
     fetched->batch = builder_.take(holds(), position_);
     if (!copier_.can_continue()) fetched->batch->position.last_key.clear();
     tables_.share();
@@ -125,6 +136,25 @@ class ChangeFetcher final : public Fetcher {
     return deliberate_outage(report_of(loss).message + "; the job continues with the tables as they are now");
   }
 
+  // A copy makes up for any change of a row, but not for an event.
+  Status follow_upgrade(Upgrade upgrade) {
+    if (upgrade == Upgrade::kNone) return Ok();
+    if (upgrade == Upgrade::kUnproven) {
+      const char* const how =
+          "was moved by pg_upgrade, which followed or preceded transactions that the job has not seen";
+      if (subscription_.has_events()) return lose_changes(lost_changes(subscription_, position_, how));
+      tables_.note(
+          absl::StrCat("the replication slot ", subscription_.slot, " ", how, ", so the job copies its tables again"));
+      forget_position();
+      return Ok();
+    }
+    tables_.note("PostgreSQL was upgraded after the job had read all its transactions, so the job continues");
+    tables_.forget_catalog();
+    position_.lsn = slot_.confirmed;
+    position_.history = {.last = CommitMark(), .start = position_.lsn, .server_start = server_start_};
+    return Ok();
+  }
+
   StatusOr<Inspection> look() {
     RS_ASSIGN_OR_RETURN(seen, upstream_->inspect([this](const TableState& state, uint32_t oid) {
       return tables_.knows_file(state, oid);
@@ -132,6 +162,8 @@ class ChangeFetcher final : public Fetcher {
     slot_ = seen.slot;
     server_start_ = seen.server_start;
     is_standby_ = seen.is_standby;
+    horizon_ = seen.horizon;
+    RS_RETURN_IF_ERROR(follow_upgrade(upgrade_since(position_, seen)));
     const Status checked = check_slot(subscription_, position_, seen);
     if (error_id(checked) == ErrorId::kSourceVanished) return lose_changes(checked);
     RS_RETURN_IF_ERROR(checked);
@@ -152,8 +184,17 @@ class ChangeFetcher final : public Fetcher {
       seen = std::move(again);
     }
     RS_RETURN_IF_ERROR(tables_.review(seen));
+    for (const size_t table : tables_.take_extended()) writer_->add_null_columns(table);
     copier_.end_if_disturbed();
     return Ok();
+  }
+
+  // The stream can begin only at the snapshot of a slot.
+  StatusOr<std::unique_ptr<Snapshot>> new_snapshot() {
+    if (position_.lsn == 0) return upstream_->snapshot(!slot_.exists || slot_.is_lost);
+    RS_ASSIGN_OR_RETURN(empty, snapshot_without_rows(tables_, upstream_.get()));
+    if (empty == nullptr) return upstream_->snapshot(false);
+    return std::move(empty);
   }
 
   // Returns false while the server waits. The stream rests meanwhile, so it does not pass the snapshot unnoticed.
@@ -164,7 +205,7 @@ class ChangeFetcher final : public Fetcher {
         return each.is_pending() && each.table.oid != 0 && each.membership == 0;
       };
       if (std::ranges::any_of(tables_.all(), is_unpublished)) return false;
-      RS_ASSIGN_OR_RETURN(snapshot, upstream_->snapshot(!slot_.exists || slot_.is_lost));
+      RS_ASSIGN_OR_RETURN(snapshot, new_snapshot());
       opening_ = std::move(snapshot);
     }
     RS_ASSIGN_OR_RETURN(lsn, opening_->open());
@@ -227,13 +268,18 @@ class ChangeFetcher final : public Fetcher {
     return !is_in_transaction_ || builder_.bytes() >= 2 * batch_bytes_;
   }
 
-  // Some versions of the server end the stream at a change for which the publication did not exist.
+  // Some versions of the server end the stream at a change for which the publication did not exist. All do so at a text
+  // that they cannot convert.
   StatusOr<std::optional<std::string_view>> receive(bool waits) {
     StatusOr<std::optional<std::string_view>> bytes = upstream_->receive(waits);
-    if (error_id(bytes.status()) != ErrorId::kTableNotFollowed) return bytes;
+    const bool has_bad_text = !bytes.ok() && is_untranslatable(bytes.status());
+    if (error_id(bytes.status()) != ErrorId::kTableNotFollowed && !has_bad_text) return bytes;
     RS_RETURN_IF_ERROR(inspect());
     has_continued_ = false;
-    return lose_changes(lost_changes(subscription_, position_, "has changes for which its publication did not exist"));
+    return lose_changes(
+        lost_changes(subscription_, position_,
+                     has_bad_text ? "has a change that the server cannot send: " + report_of(bytes.status()).message
+                                  : "has changes for which its publication did not exist"));
   }
 
   Status start_stream() {
@@ -251,8 +297,7 @@ class ChangeFetcher final : public Fetcher {
   Status take_message() {
     RS_RETURN_IF_ERROR(check_streamed_partition());
     // The server describes a table only once in a session.
-    if (message_.kind == MessageKind::kRelation)
-      relations_[message_.tables.at(0)] = relation_of(message_, ++described_);
+    if (message_.kind == MessageKind::kRelation) RS_RETURN_IF_ERROR(take_relation());
     if (overlap_) {
       const Overlap::Verdict verdict = overlap_->take(message_);
       if (verdict == Overlap::Verdict::kOpen) return Ok();
@@ -270,6 +315,22 @@ class ChangeFetcher final : public Fetcher {
     position_.lsn = std::max(position_.lsn, message_.lsn);
     is_in_transaction_ = false;
     return Ok();
+  }
+
+  // Only the catalog can tell that a new column is null in the older rows, which spares the table a copy.
+  Status take_relation() {
+    const Relation& relation = relations_[message_.tables.at(0)] = relation_of(message_, ++described_);
+    const auto is_outdated = [&](size_t index) {
+      const FollowedTable& followed = tables_[index];
+      const TableState* const state = tables_.state_of(followed.table.name);
+      const auto is_new = [state](const SourceColumn& column) {
+        return std::ranges::count(state->columns, column.name, &SourceColumn::name) == 0;
+      };
+      return !followed.is_pending() && followed.copied_at <= streamed_commit_ && state != nullptr &&
+             gains_columns(tables_.input_of(index)) && std::ranges::any_of(relation.columns, is_new);
+    };
+    return !subscription_.has_events() && std::ranges::any_of(tables_.with_oid(relation.oid), is_outdated) ? inspect()
+                                                                                                           : Ok();
   }
 
   Status take_outside_transaction() {
@@ -337,6 +398,7 @@ class ChangeFetcher final : public Fetcher {
   std::unique_ptr<Upstream> upstream_;
   std::unique_ptr<Snapshot> opening_;  // The server has not taken it yet.
   SlotState slot_;
+  Horizon horizon_;
   int64_t server_start_ = 0;
   bool is_standby_ = false;
   bool starts_anew_ = false;  // A slot that exists may have changes which cannot be read, or which belong to the past.

@@ -36,8 +36,9 @@ class ChangeWriter {
   virtual ~ChangeWriter() = default;
   // `is_first`: the job has read nothing from the stream that is older than the snapshot.
   virtual void begin_copy(size_t table, Lsn snapshot, bool is_first) = 0;
-  virtual void add_copied(size_t table, const Cells& row) = 0;
+  virtual Status add_copied(size_t table, const Cells& row) = 0;  // Errors: kTableChanged.
   virtual void end_copy(size_t /*table*/) {}
+  virtual void add_null_columns(size_t /*table*/) {}  // It has gained them, and keeps its rows.
   // Takes an insert, an update, a delete or a truncation. Errors: kTableChanged, kServerRefused.
   virtual Status add_change(const Relation& relation, const StreamMessage& change, const ChangePlace& place) = 0;
   virtual void add_message(const StreamMessage& /*message*/, const ChangePlace& /*place*/) {}

@@ -228,7 +228,7 @@ class Describer {
       found_.sample = absl::StrCat("{\"value\":{\"", kTableMember, "\":\"\"}}\n");
       return Ok();
     }
-    EventLines events(table, table_.capture.rows_for);
+    EventLines events(table, table_.capture.rows_for, *wanted_.rules);
     const auto line_of = [&](const Cells& row) {
       std::string line;
       table_.capture.has_events ? events.put({.operation = "copy", .new_row = &row}, &line)

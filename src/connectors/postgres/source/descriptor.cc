@@ -24,13 +24,24 @@ Status check_source_query(std::string_view value) {
   return make_error(ErrorId::kBadValue, "query= expects a query", {{"next", "write it like query='SELECT * FROM t'"}});
 }
 
+Status check_only_value(const std::string& name, std::string_view value, const std::string& only,
+                        const char* otherwise) {
+  if (value == only) return Ok();
+  return make_error(ErrorId::kBadValue, name + "=" + std::string(value) + ": invalid value",
+                    {{"next", "use " + name + "=" + only + ", or omit it to " + otherwise}});
+}
+
+Status check_names(std::string_view value, const std::string& example, const char* names = "names") {
+  if (!value.empty()) return Ok();
+  return make_error(ErrorId::kBadValue, example.substr(0, example.find('=') + 1) + " expects " + names,
+                    {{"next", "write it like " + example}});
+}
+
 constexpr Setting kSourceSettings[] = {
     {"query", "SQL", "read the result of this query; the URL then ends with the database", check_source_query},
     {"truncate", "delete", "with changes=on, TRUNCATE deletes all rows instead of stopping the job",
      [](std::string_view value) {
-       if (value == "delete") return Ok();
-       return make_error(ErrorId::kBadValue, "truncate=" + std::string(value) + ": invalid value",
-                         {{"next", "use truncate=delete, or omit it to stop the job when the table is truncated"}});
+       return check_only_value("truncate", value, "delete", "stop the job when the table is truncated");
      }},
     {"publication", "NAME", "follow through this publication, instead of creating one",
      [](std::string_view value) {
@@ -38,17 +49,17 @@ constexpr Setting kSourceSettings[] = {
        return make_error(ErrorId::kBadValue, "publication= expects a name of 1 to 63 bytes");
      }},
     {"except", "TABLE,...", "tables or patterns that a pattern leaves out",
-     [](std::string_view value) {
-       if (!value.empty()) return Ok();
-       return make_error(ErrorId::kBadValue, "except= expects names of tables",
-                         {{"next", "write it like except=audit,tmp_*"}});
-     }},
+     [](std::string_view value) { return check_names(value, "except=audit,tmp_*", "names of tables"); }},
     {"copy", "none", "with changes=events, existing rows give no events",
-     [](std::string_view value) {
-       if (value == "none") return Ok();
-       return make_error(ErrorId::kBadValue, "copy=" + std::string(value) + ": invalid value",
-                         {{"next", "use copy=none, or omit it to begin with the rows that exist"}});
-     }},
+     [](std::string_view value) { return check_only_value("copy", value, "none", "begin with the rows that exist"); }},
+    {"recopy", "TABLE,...", "a table is copied again when an update names it once more",
+     [](std::string_view value) { return check_names(value, "recopy=orders,items"); }},
+    {"bad_values", "null", "read a value as null if it is not UTF-8, or no line can hold it",
+     [](std::string_view value) { return check_only_value("bad_values", value, "null", "stop at such a value"); }},
+    {"messages", "PREFIX,...", "the logical messages that give events, or none (default: *)",
+     [](std::string_view value) { return check_names(value, "messages=audit,outbox_* or messages=none"); }},
+    {"failover", "off", "the slot waits for no standby, and does not survive a failover",
+     [](std::string_view value) { return check_only_value("failover", value, "off", "keep a failover slot"); }},
 };
 
 // The path of a query is empty or names a database, which looks like a table.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/rules.h"
 #include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/source/row_lines.h"
 #include "rows/value/convert.h"
@@ -15,8 +16,10 @@ namespace {
 bool is_absent(const Cell& cell) { return cell.kind == Cell::Kind::kUnchanged; }
 }  // namespace
 
-EventLines::EventLines(SourceTable table, RowsFor rows_for)
-    : table_(std::move(table)), is_for_debezium_(rows_for == RowsFor::kDebezium) {
+EventLines::EventLines(SourceTable table, RowsFor rows_for, const Rules& rules)
+    : table_(std::move(table)),
+      is_for_debezium_(rows_for == RowsFor::kDebezium),
+      is_strict_(rules.keeps_values_in_events && !is_for_debezium_) {
   start_ = absl::StrCat("{", is_for_debezium_ ? table_member(table_, true) + "," : "", "\"op\":\"");
   for (const auto& [member, name] :
        {std::pair("\",\"schema\":", &table_.name.schema), {",\"table\":", &table_.name.name}})
@@ -31,22 +34,39 @@ EventLines::EventLines(SourceTable table, RowsFor rows_for)
 void EventLines::put(const Event& event, std::string* out) {
   out->append(start_).append(event.operation).append(names_of_table_);
   put_key(event.new_row != nullptr ? event.new_row : event.old_row, &out->append(",\"key\":"));
-  put_row(event.old_row, &out->append(",\"old\":"));
-  put_row(event.new_row, &out->append(",\"new\":"));
+  put_row("old", event.old_row, &out->append(",\"old\":"));
+  put_row("new", event.new_row, &out->append(",\"new\":"));
   put_absent(event, &out->append(",\"absent\":"));
+  remarks_.clear();
   put_place(event, out);
   out->append("}\n");
 }
 
-void EventLines::put_message(const StreamMessage& message, const ChangePlace& place, std::string* out) {
-  put({.operation = "message", .place = place, .record = message.lsn}, out);
-  out->resize(out->size() - 2);
-  rows::put_json_string(message.prefix, &out->append(",\"prefix\":"));
-  print_blob(message.content, &out->append(",\"content\":"));
-  out->append("}\n");
+bool EventLines::put_message(const StreamMessage& message, const ChangePlace& place, size_t most_bytes,
+                             std::string* out) {
+  constexpr size_t kShortPrefixBytes = 64;
+  const size_t begin = out->size();
+  const auto put_event = [&](bool is_whole) {
+    out->resize(begin);
+    if (!is_whole) remarks_ = {"content"};
+    put({.operation = "message", .place = place, .record = message.lsn}, out);
+    out->resize(out->size() - 2);
+    rows::put_json_string(is_whole ? message.prefix : message.prefix.substr(0, kShortPrefixBytes),
+                          &out->append(",\"prefix\":"));
+    out->append(",\"content\":");
+    is_whole ? print_blob(message.content, out) : void(out->append("null"));
+    out->append("}\n");
+  };
+  const bool may_fit = message.prefix.size() + message.content.size() <= most_bytes;
+  if (may_fit) put_event(true);
+  std::string key;  // Debezium's message repeats the prefix in it.
+  if (may_fit && is_for_debezium_) rows::put_json_string(message.prefix, &key);
+  if (may_fit && out->size() - begin - 1 + key.size() <= most_bytes) return true;
+  put_event(false);
+  return false;
 }
 
-void EventLines::put_row(const Cells* row, std::string* out) const {
+void EventLines::put_row(const char* member, const Cells* row, std::string* out) {
   if (row == nullptr) {
     out->append("null");
     return;
@@ -56,7 +76,13 @@ void EventLines::put_row(const Cells* row, std::string* out) const {
   for (size_t i = 0; i < row->size(); ++i) {
     if (is_absent((*row)[i])) continue;
     if (!std::exchange(is_first, false)) out->push_back(',');
-    put_cell(table_, i, (*row)[i], &out->append(names_[i]));
+    out->append(names_[i]);
+    if (!is_strict_) {
+      put_cell(table_, i, (*row)[i], out);
+      continue;
+    }
+    for (const std::string& path : put_strict_cell(table_, i, (*row)[i], out))
+      remarks_.push_back(absl::StrCat("json_null:", member, ".", table_.columns[i].name, path));
   }
   out->push_back('}');
 }
@@ -68,7 +94,9 @@ void EventLines::put_key(const Cells* row, std::string* out) const {
   }
   for (const uint32_t column : table_.key) {
     out->push_back(column == table_.key[0] ? '{' : ',');
-    put_cell(table_, column, (*row)[column], &out->append(names_[column]));
+    out->append(names_[column]);
+    is_strict_ ? void(put_strict_cell(table_, column, (*row)[column], out))
+               : put_cell(table_, column, (*row)[column], out);
   }
   out->push_back('}');
 }
@@ -79,6 +107,8 @@ void EventLines::put_absent(const Event& event, std::string* out) const {
   for (size_t i = 0; event.new_row != nullptr && i < event.new_row->size(); ++i)
     if (is_absent((*event.new_row)[i]))
       rows::put_json_string("new." + table_.columns[i].name, &out->append(out->size() == begin ? "[" : ","));
+  for (const std::string& remark : remarks_)
+    rows::put_json_string(remark, &out->append(out->size() == begin ? "[" : ","));
   out->append(out->size() == begin ? "null" : "]");
 }
 

@@ -20,19 +20,22 @@ struct Event {
 // Appends the events of one table to a text. Without a table, it writes logical messages.
 class EventLines {
  public:
-  EventLines(SourceTable table, RowsFor rows_for);
+  EventLines(SourceTable table, RowsFor rows_for, const Rules& rules);
   const SourceTable& table() const { return table_; }
   void put(const Event& event, std::string* out);
-  void put_message(const StreamMessage& message, const ChangePlace& place, std::string* out);
+  // Returns false if the content is absent, because the line would be longer than `most_bytes`.
+  bool put_message(const StreamMessage& message, const ChangePlace& place, size_t most_bytes, std::string* out);
 
  private:
-  void put_row(const Cells* row, std::string* out) const;
+  void put_row(const char* member, const Cells* row, std::string* out);
   void put_key(const Cells* row, std::string* out) const;
   void put_absent(const Event& event, std::string* out) const;
   void put_place(const Event& event, std::string* out);
 
   SourceTable table_;
   bool is_for_debezium_;
+  bool is_strict_;                    // See put_strict_cell().
+  std::vector<std::string> remarks_;  // The entries of `absent` that follow those for omitted values.
   std::string start_, names_of_table_;
   std::vector<std::string> names_;  // Of the columns, as JSON with a colon.
   uint64_t time_ = 0;

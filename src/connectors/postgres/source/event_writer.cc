@@ -4,8 +4,10 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "connectors/postgres/source/change_writer.h"
 #include "connectors/postgres/source/event_lines.h"
+#include "connectors/postgres/source/value_screen.h"
 
 namespace rs::postgres {
 namespace {
@@ -13,9 +15,11 @@ class EventWriter final : public ChangeWriter {
  public:
   EventWriter(const Subscription* subscription, FollowedTables* tables, BatchBuilder* builder,
               DescribeTypes describe_types)
-      : inputs_(subscription->inputs),
+      : subscription_(*subscription),
+        inputs_(subscription->inputs),
         tables_(*tables),
         builder_(*builder),
+        screen_(tables),
         describe_types_(std::move(describe_types)) {}
 
   // Unless the copy belongs to the start of the slot, events may have given the table rows that the copy lacks.
@@ -27,12 +31,15 @@ class EventWriter final : public ChangeWriter {
     builder_.add(followed.place, line_);
   }
 
-  void add_copied(size_t index, const Cells& row) override {
+  Status add_copied(size_t index, const Cells& row) override {
+    new_row_ = row;
+    RS_RETURN_IF_ERROR(screen_.check_texts(tables_.input_of(index), tables_[index].table, &new_row_));
     const Lsn snapshot = tables_[index].snapshot;
     line_.clear();
-    copy_format(index).put({.operation = "copy", .place = place_of(snapshot), .record = snapshot, .new_row = &row},
+    copy_format(index).put({.operation = "copy", .place = place_of(snapshot), .record = snapshot, .new_row = &new_row_},
                            &line_);
     builder_.add(tables_[index].place, line_);
+    return Ok();
   }
 
   Status add_change(const Relation& relation, const StreamMessage& change, const ChangePlace& place) override {
@@ -41,15 +48,25 @@ class EventWriter final : public ChangeWriter {
       RS_ASSIGN_OR_RETURN(inputs, formats_for(relation, place.commit));
       formats = {relation.generation, tables_.generation(), std::move(inputs)};
     }
-    for (Format& format : formats.inputs) add_event(change, place, &format);
+    for (Format& format : formats.inputs) RS_RETURN_IF_ERROR(add_event(change, place, &format));
     return Ok();
   }
 
-  // The first input that is left gets the messages, so a job sees each of them once.
+  // The first input that wants a message gets it, so a job sees it once. Any user of the database can write one, so its
+  // size must not stop the job.
   void add_message(const StreamMessage& message, const ChangePlace& place) override {
-    const auto input = std::ranges::find(inputs_, false, &SourceInput::is_dropped);
+    const auto matches = [&](const std::string& pattern) { return matches_pattern(pattern, message.prefix); };
+    const auto input = std::ranges::find_if(inputs_, [&](const SourceInput& each) {
+      return !each.is_dropped && std::ranges::any_of(each.message_prefixes, matches);
+    });
+    if (input == inputs_.end()) return;
     line_.clear();
-    EventLines({.database = input->table.database}, input->table.capture.rows_for).put_message(message, place, &line_);
+    EventLines lines({.database = input->table.database}, input->table.capture.rows_for, *subscription_.rules);
+    if (!lines.put_message(message, place, subscription_.most_line_bytes, &line_) &&
+        !std::exchange(has_cut_message_, true))
+      tables_.note(absl::StrCat("the logical message at position ", place.commit,
+                                " does not fit into a line, so its event has no content, like those of further such "
+                                "messages; --max-line raises the limit, and messages= chooses the prefixes"));
     builder_.add(static_cast<size_t>(input - inputs_.begin()), line_);
   }
 
@@ -74,7 +91,7 @@ class EventWriter final : public ChangeWriter {
   EventLines& copy_format(size_t index) {
     const std::pair wanted(index, tables_.generation());
     if (std::exchange(copy_checked_, wanted) != wanted || !copied_)
-      copied_.emplace(tables_[index].table, tables_.input_of(index).table.capture.rows_for);
+      copied_.emplace(tables_[index].table, tables_.input_of(index).table.capture.rows_for, *subscription_.rules);
     return *copied_;
   }
 
@@ -98,7 +115,8 @@ class EventWriter final : public ChangeWriter {
   // With the full identity, the stream does not name the key, so it is the one that the catalog has now.
   Format format_for(size_t input, const Relation& relation, const std::vector<SourceColumn>& columns,
                     const TableState& state) const {
-    SourceTable table{.database = inputs_[input].table.database, .name = relation.name, .has_types = true};
+    SourceTable table{
+        .database = inputs_[input].table.database, .name = relation.name, .oid = relation.oid, .has_types = true};
     std::vector<size_t> places;
     std::multimap<uint32_t, uint32_t> key;
     for (size_t i = 0; i < columns.size(); ++i) {
@@ -113,10 +131,11 @@ class EventWriter final : public ChangeWriter {
     }
     for (const auto& [order, column] : key) table.key.push_back(column);
     const bool is_mixed = state.is_partitioned && !state.has_full_identity();
-    return {input, EventLines(std::move(table), inputs_[input].table.capture.rows_for), std::move(places), is_mixed};
+    return {input, EventLines(std::move(table), inputs_[input].table.capture.rows_for, *subscription_.rules),
+            std::move(places), is_mixed};
   }
 
-  void add_event(const StreamMessage& change, const ChangePlace& place, Format* format) {
+  Status add_event(const StreamMessage& change, const ChangePlace& place, Format* format) {
     using Kind = StreamMessage::Kind;
     Event event{.operation = change.kind == Kind::kInsert   ? "insert"
                              : change.kind == Kind::kUpdate ? "update"
@@ -137,15 +156,21 @@ class EventWriter final : public ChangeWriter {
     }
     for (const uint32_t column : format->lines.table().key)
       if (change.old_row.empty()) old_row_[column] = new_row_[column];
+    for (Cells* row : {&old_row_, &new_row_})
+      RS_RETURN_IF_ERROR(screen_.check_texts(inputs_[format->input], format->lines.table(), row));
     line_.clear();
     format->lines.put(event, &line_);
     builder_.add(format->input, line_);
+    return Ok();
   }
 
+  const Subscription& subscription_;
   const std::vector<SourceInput>& inputs_;
   FollowedTables& tables_;
   BatchBuilder& builder_;
+  ValueScreen screen_;
   const DescribeTypes describe_types_;
+  bool has_cut_message_ = false;
   std::map<uint32_t, Formats> formats_;  // By the OID of the relation.
   ChangePlace snapshot_;
   std::optional<EventLines> copied_;

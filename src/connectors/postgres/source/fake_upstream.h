@@ -112,6 +112,14 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
     ++partition_;
   }
 
+  // Moves the slot to the end of a new log, as pg_upgrade does, even if somebody has had to advance it first.
+  void upgrade() {
+    upgrade_ = {.first_transaction = next_transaction()};
+    commit(0);
+    upgraded_slot_ = confirmed = log_end();
+    ++starts_;
+  }
+
   size_t changes_from(Lsn lsn) const {
     size_t changes = 0;
     for (size_t i = lsn / 10 - 1; i < log_.size(); ++i) changes += log_[i].size() - 2;
@@ -148,6 +156,7 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
   StatusOr<uint64_t> held_bytes(const Subscription&) override { return log_end() - confirmed; }
 
  private:
+  uint32_t next_transaction() const { return static_cast<uint32_t>(log_.size() + 1); }
   bool has_key(size_t table) const { return table == 0 || !is_keyless; }
   Status survive() { return random_.chance(break_chance) ? make_error(ErrorId::kServerAway, "connection lost") : Ok(); }
 
@@ -245,13 +254,21 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
           .slot = {.exists = server_.confirmed != 0, .confirmed = server_.confirmed, .log_end = server_.log_end()},
           .publication = {.exists = true},
           .tables = {server_.state_of(0), server_.state_of(1)},
-          .server_start = server_.starts_};
+          .server_start = server_.starts_,
+          .horizon = {server_.next_transaction(), server_.log_end()},
+          .upgrade = server_.confirmed == server_.upgraded_slot_ ? server_.upgrade_ : std::nullopt};
     }
     StatusOr<bool> publish(std::span<const TableName>, std::span<const TableName>) override {
       return absl::InternalError("the publication has both tables");
     }
     StatusOr<std::unique_ptr<Snapshot>> snapshot(bool creates_slot) override {
       return std::make_unique<Copy>(&server_, creates_slot);
+    }
+    StatusOr<Lsn> place_without_rows(std::span<const TableState> tables) override {
+      const auto is_empty = [this](const TableState& table) {
+        return server_.states.back()[table.oid - kFirstOid].empty();
+      };
+      return std::ranges::all_of(tables, is_empty) ? server_.log_end() : 0;
     }
     Status describe_types(std::span<SourceColumn> columns) override {
       for (SourceColumn& column : columns) column.base_type = column.type;
@@ -303,7 +320,8 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
   io::SimRandom random_;
   std::vector<std::vector<std::string>> log_;
   std::vector<Tables> logged_states_ = {{}};  // Those that have not been lost.
-  Lsn slot_created_ = 0;
+  Lsn slot_created_ = 0, upgraded_slot_ = 0;
+  std::optional<UpgradeTrace> upgrade_;
   int64_t starts_ = 1;
   uint32_t partition_ = 1000;
   int last_value_ = 0;

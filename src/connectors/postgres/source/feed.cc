@@ -102,7 +102,14 @@ StatusOr<int64_t> Feed::take_result(StatusOr<Fetched> fetched) {
             (fetched->is_standby ? "; if the primary is idle, run SELECT pg_log_standby_snapshot() there" : "")));
   if (!fetched->batch) return 0;
   RS_CHECK(!ready_ && fetched->batch->lines.size() == subscription_.inputs.size(), "this batch was asked for");
-  backoff_.succeeded();
+  if (fetched->awaited_standbys.empty())
+    backoff_.succeeded();
+  else
+    backoff_.failed(make_error(ErrorId::kServerAway,
+                               "PostgreSQL holds back the job's changes until the standby with the slot " +
+                                   fetched->awaited_standbys +
+                                   " has them; start that standby, remove it from synchronized_standby_slots, or "
+                                   "update the job with failover=off after its source"));
   ready_ = std::move(fetched->batch);
   drop_empty_batch();
   return 0;

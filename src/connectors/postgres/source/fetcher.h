@@ -28,6 +28,7 @@ struct Fetched {
   std::optional<LineBatch> batch = {};
   std::optional<uint64_t> held_bytes = {};  // The log that the slot keeps on the server.
   bool awaits_transactions = false;         // The server cannot take a snapshot yet.
+  std::string awaited_standbys = {};        // See SlotState.
   bool is_standby = false;
   bool is_caught_up = false;            // The batch has ended because the server has sent all that it had.
   std::vector<std::string> notes = {};  // For the user.

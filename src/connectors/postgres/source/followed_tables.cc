@@ -17,6 +17,11 @@ bool is_wanted(const SourceInput& input, const TableState& state, const Inspecti
   return !input.is_dropped && is_matched(input.table, state, seen.tables);
 }
 
+bool names(const std::string& pattern, const SourceTable& table) {
+  return matches_pattern(pattern, table.name.name) ||
+         matches_pattern(pattern, table.name.schema + "." + table.name.name);
+}
+
 // The events of such a partition go on although the job does not follow it, so its rows must stay while it exists.
 bool streams_as_partition(const FollowedTable& followed, const TableState& state, const PublicationState& publication) {
   const bool has_left_publication = followed.membership != 0 && state.membership == 0;
@@ -82,11 +87,34 @@ void FollowedTables::copy_unpublished(const Inspection& seen) {
 
 Status FollowedTables::review(const Inspection& seen) {
   states_ = seen.tables;
-  time_ = seen.time;
+  const bool is_first = std::exchange(time_, seen.time) == 0;
+  has_unchecked_text_ = seen.has_unchecked_text;
   RS_RETURN_IF_ERROR(check_not_nested(subscription_.inputs, seen.tables));
   add_new_tables(seen);
   for (size_t index = 0; index < all().size(); ++index) RS_RETURN_IF_ERROR(review_one(index, seen));
+  if (is_first) note_unknown_recopies();
   return Ok();
+}
+
+void FollowedTables::note_unknown_recopies() {
+  for (uint32_t place = 0; place < subscription_.inputs.size(); ++place) {
+    for (const std::string& pattern : subscription_.inputs[place].recopied) {
+      const auto is_named = [&](const FollowedTable& each) {
+        return each.place == place && names(pattern, each.table);
+      };
+      if (!subscription_.inputs[place].is_dropped && std::ranges::none_of(all(), is_named))
+        note("recopy=" + pattern + " names no table of its source");
+    }
+  }
+}
+
+void FollowedTables::forget_catalog() {
+  for (FollowedTable& followed : edit_all()) {
+    followed.membership = 0;
+    followed.links.reset();
+    followed.notes.spellings.clear();
+    for (SourceColumn& column : followed.table.columns) column.version = 0;
+  }
 }
 
 void FollowedTables::add_new_tables(const Inspection& seen) {
@@ -130,13 +158,24 @@ Status FollowedTables::review_one(size_t index, const Inspection& seen) {
   // The job's own publication has no filters, so the stream shows each change that it reports for a parent.
   const bool may_hide_changes =
       seen.publication.reports_roots && (!subscription_.owns_publication() || state->is_partitioned);
-  RS_ASSIGN_OR_RETURN(why, review_table(input, *state, may_hide_changes, &followed));
+  RS_ASSIGN_OR_RETURN(why, review_table(input, *state, may_hide_changes, *subscription_.rules, &followed));
+  const auto recopies = static_cast<uint32_t>(
+      std::ranges::count_if(input.recopied, [&](const std::string& each) { return names(each, followed.table); }));
+  if (std::exchange(followed.notes.recopies, recopies) < recopies) {
+    ++followed.notes.edition;
+    why = "is named by recopy=";
+  }
+  const bool is_extended =
+      followed.notes.first_added != 0 && followed.table.columns.size() > all()[index].table.columns.size();
   // A copy that has begun has the columns that the table had then.
   const bool disturbs_copy =
       followed.is_pending() && followed.table.columns.size() != all()[index].table.columns.size();
   if (followed != all()[index]) edit(index) = followed;
   if (followed.stage == Stage::kLeftOut) why = "can be followed now";
-  if (!why.empty() || disturbs_copy) copy_again(index, why);
+  if (!why.empty() || disturbs_copy)
+    copy_again(index, why);
+  else if (is_extended)
+    extended_.insert(index);
   note_unread_columns(index, *state);
   note_missed_child(index, *state);
   return Ok();
@@ -250,6 +289,8 @@ void FollowedTables::copy_again(size_t index, const std::string& why) {
   FollowedTable& edited = edit(index);
   edited.stage = Stage::kPending;
   edited.copied_at = edited.snapshot = 0;
+  // The next mark empties the copy, so the rows that already have the added columns must be written again.
+  if (std::exchange(edited.notes.first_added, 0) != 0) ++edited.notes.edition;
 }
 
 void FollowedTables::remove_vanished() {

@@ -23,7 +23,8 @@ class FollowedTables {
   const std::vector<size_t>& with_oid(uint32_t oid);        // The indexes, which are valid until the next change.
   const TableState* state_of(const TableName& name) const;  // As of the last review. Null if there is no such table.
   uint64_t time() const { return time_; }                   // The server's clock at the last review.
-  uint64_t generation() const { return generation_; }       // It grows with every change.
+  bool has_unchecked_text() const { return has_unchecked_text_; }  // See Inspection.
+  uint64_t generation() const { return generation_; }              // It grows with every change.
   FollowedTable& edit(size_t index);
   void share() { is_shared_ = true; }  // A copy of the position has been handed out.
 
@@ -35,6 +36,8 @@ class FollowedTables {
   void copy_unpublished(const Inspection& seen);  // The stream has lacked their changes.
   Status review(const Inspection& seen);          // Errors: kTableChanged, kTableNotFollowed.
   bool knows_file(const TableState& state, uint32_t oid);
+  // pg_upgrade has written the catalog anew, so the next review cannot compare its transaction ids.
+  void forget_catalog();
   // An event has the name that its table had at `commit`, which no look at the catalog may have shown. This remembers
   // the name, so that its rows are removed once it is gone, and copies the tables whose events have had another name.
   void review_streamed(uint32_t place, const SourceTable& streamed, Lsn commit);
@@ -45,6 +48,8 @@ class FollowedTables {
   // `why` follows the name of the table in a note. If it is empty, there is no note.
   void copy_again(size_t index, const std::string& why);
   std::set<size_t> take_restarted() { return std::exchange(restarted_, {}); }  // Those since the last call.
+  // The tables that have gained columns without becoming pending, since the last call.
+  std::set<size_t> take_extended() { return std::exchange(extended_, {}); }
   void remove_vanished();  // It changes the indexes. REQUIRES: no table is being copied.
 
   void note(std::string text) { notes_.push_back(std::move(text)); }
@@ -56,17 +61,18 @@ class FollowedTables {
   Status review_one(size_t index, const Inspection& seen);
   void review_unwanted(size_t index, const TableState* state, const PublicationState& publication);
   void leave_out(size_t index, const std::string& why, const std::string& next);
+  void note_unknown_recopies();
   void note_unread_columns(size_t index, const TableState& state);
   void note_missed_child(size_t index, const TableState& state);
 
   const Subscription& subscription_;
   ReadPosition& position_;
   std::shared_ptr<FollowedTableList> edited_;  // That of the position, once this has copied it.
-  bool is_shared_ = false;
+  bool is_shared_ = false, has_unchecked_text_ = false;
   std::vector<TableState> states_;
   uint64_t generation_ = 1, indexed_ = 0, time_ = 0;
   std::map<uint32_t, std::vector<size_t>> by_oid_;
-  std::set<size_t> restarted_;
+  std::set<size_t> restarted_, extended_;
   std::set<std::pair<uint32_t, std::string>> unread_;  // The tables and columns that have had their note.
   std::set<uint32_t> incomplete_;                      // The tables that have had a note about a child.
   std::vector<std::string> notes_;

@@ -20,10 +20,16 @@ void fields_of(FollowedTable& followed, Fields& f) {
   f(followed.files, followed.links, followed.membership, followed.is_partial);
 }
 
+template <class Fields>
+void fields_of(TableNotes& notes, Fields& f) {
+  f(notes.spellings, notes.last_number, notes.first_added, notes.edition, notes.recopies);
+}
+
 namespace {
 using Version = StoredPosition::Version;
 constexpr uint32_t kUnreadable = UINT32_MAX;               // As `copied_tables`, it makes earlier releases stop.
 const TableFiles kMarkOfWholePosition = {{0, 0}, {0, 0}};  // No table has these files.
+const TableFiles kMarkOfNotes = {{0, 0}, {0, 0}, {0, 0}};
 
 struct WholePosition {
   ReadPosition position = {};
@@ -35,6 +41,16 @@ void fields_of(WholePosition& whole, Fields& f) {
   ReadPosition& position = whole.position;
   f(whole.tables, whole.places, position.partial, position.last_key, position.lsn, position.held_until);
   f(position.taken_changes, position.history.last, position.history.start, position.history.server_start);
+}
+
+// It is an entry of its own, which earlier releases ignore.
+struct PositionNotes {
+  uint32_t horizon = 0;
+  std::vector<TableNotes> tables = {};  // For each of WholePosition::tables.
+};
+template <class Fields>
+void fields_of(PositionNotes& notes, Fields& f) {
+  f(notes.horizon, notes.tables);
 }
 
 // Releases of the levels 11 and 12 keep this in the last entry of `versions`.
@@ -128,8 +144,16 @@ std::optional<WholePosition> from_earlier_release(const StoredPosition& stored, 
 }
 
 std::optional<WholePosition> read_position(const StoredPosition& stored, const Subscription& subscription) {
-  const auto whole = std::ranges::find(stored.versions, kMarkOfWholePosition, &Version::files);
-  return whole != stored.versions.end() ? unpacked<WholePosition>(*whole) : from_earlier_release(stored, subscription);
+  const auto entry = std::ranges::find(stored.versions, kMarkOfWholePosition, &Version::files);
+  if (entry == stored.versions.end()) return from_earlier_release(stored, subscription);
+  std::optional<WholePosition> whole = unpacked<WholePosition>(*entry);
+  const auto notes_entry = std::ranges::find(stored.versions, kMarkOfNotes, &Version::files);
+  if (!whole || notes_entry == stored.versions.end()) return whole;
+  std::optional<PositionNotes> notes = unpacked<PositionNotes>(*notes_entry);
+  if (!notes || notes->tables.size() != (whole->tables ? whole->tables->size() : 0)) return std::nullopt;
+  whole->position.horizon = notes->horizon;
+  for (size_t i = 0; i < notes->tables.size(); ++i) whole->tables.value()[i].notes = std::move(notes->tables[i]);
+  return whole;
 }
 
 bool is_sound(const WholePosition& whole, const Subscription& subscription) {
@@ -182,6 +206,9 @@ StoredPosition store_position(const ReadPosition& position, const Subscription& 
   WholePosition whole{.position = position, .places = static_cast<uint32_t>(subscription.inputs.size())};
   if (has_tables) whole.tables = *position.tables;
   stored.versions.push_back({packed(std::move(whole)), kMarkOfWholePosition});
+  PositionNotes notes{position.horizon};
+  if (has_tables) std::ranges::transform(*position.tables, std::back_inserter(notes.tables), &FollowedTable::notes);
+  stored.versions.push_back({packed(std::move(notes)), kMarkOfNotes});
   FormerHistory former{position.history};
   for (const FollowedTable& followed : *position.tables) former.snapshot = std::max(former.snapshot, followed.snapshot);
   stored.versions.push_back({packed(std::move(former))});

@@ -15,6 +15,17 @@ namespace rs::postgres {
 // The OID and the file node of a table, or of each of its partitions, in ascending order.
 using TableFiles = std::vector<std::pair<uint32_t, uint32_t>>;
 
+// What a job has known of a table since release 0.6.0. The defaults mean that it knows nothing.
+struct TableNotes {
+  Spellings spellings = {};  // These two are as in TableState at the last look.
+  uint32_t last_number = 0;
+  // Unless it is zero, the columns from this attnum on were added after the last copy, and older rows lack them.
+  uint32_t first_added = 0;
+  uint32_t edition = 0;   // See in_edition().
+  uint32_t recopies = 0;  // How often recopy= has named the table at the last look.
+  bool operator==(const TableNotes&) const = default;
+};
+
 struct FollowedTable {
   enum class Stage : uint8_t {
     kPending,  // It has to be copied. Without an OID, that only removes its rows.
@@ -34,6 +45,7 @@ struct FollowedTable {
   std::optional<TableFiles> files = {};
   std::optional<std::vector<int64_t>> links = {};  // The values of TableState::File::link, in ascending order.
   int64_t membership = 0;
+  TableNotes notes = {};
 
   bool operator==(const FollowedTable&) const = default;
   bool is_pending() const { return stage == Stage::kPending; }
@@ -49,6 +61,7 @@ struct ReadPosition {
   Lsn held_until = 0;          // The lines so far are no consistent state of the tables until `lsn` reaches it.
   uint64_t taken_changes = 0;  // So many changes of the transaction `history.last` have been read.
   History history = {};
+  uint32_t horizon = 0;      // All transactions with lower ids have been read. It is zero if that is not known.
   bool is_complete = false;  // An input that is read once has ended.
 
   bool has_pending_table() const;

@@ -7,7 +7,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/check.h"
+#include "connectors/postgres/described_rows.h"
 #include "format/data_type.h"
 #include "format/json/json_null.h"
 #include "rows/value/convert.h"
@@ -172,6 +174,30 @@ void put_cell(const SourceTable& table, size_t column, const Cell& cell, std::st
     put_cell_value(kind_of_type(definition.base_type), cell.text, out);
 }
 
+std::vector<std::string> put_strict_cell(const SourceTable& table, size_t column, const Cell& cell, std::string* out) {
+  using Kind = DataType::Kind;
+  const size_t begin = out->size();
+  put_cell(table, column, cell, out);
+  const SourceColumn& definition = table.columns[column];
+  const Kind kind = kind_of_type(definition.element_type != 0 ? definition.element_type : definition.base_type);
+  const bool is_number = kind == Kind::kFloat || kind == Kind::kDouble || kind == Kind::kDecimal;
+  if (is_number && (*out)[begin] != '"' && out->find_first_of("NI", begin) != std::string::npos)
+    out->replace(
+        begin, std::string::npos,
+        absl::StrReplaceAll(out->substr(begin),
+                            {{"NaN", R"("NaN")"}, {"Infinity", R"("Infinity")"}, {"-Infinity", R"("-Infinity")"}}));
+  if (kind != Kind::kJson || out->find(kJsonNull, begin) == std::string::npos) return {};
+  if (definition.element_type == 0) return {""};
+  std::vector<std::string> paths;
+  std::string_view rest = cell.text;
+  for (size_t index = 0; rest.size() > 1; ++index) {
+    rest.remove_prefix(1);
+    if (absl::StripAsciiWhitespace(take_array_element(definition.delimiter, &rest)) == "null")
+      paths.push_back(absl::StrCat("[", index, "]"));
+  }
+  return paths;
+}
+
 void put_row_object(const SourceTable& table, const Cells& row, std::string* out) {
   RS_CHECK(row.size() == table.columns.size() && !row.empty(), "the row has a cell for each column");
   for (size_t i = 0; i < row.size(); ++i) {
@@ -239,5 +265,11 @@ void RowLines::put_deletion(const Cells& row, std::string* out) {
 void RowLines::put_table_mark(std::string* out) const {
   rows::put_json_string(key_prefix_ + "\\", &out->append("{\"key\":"));
   out->append(",\"value\":{").append(member_).append("}}\n");
+}
+
+// The mark of the table stays as it is, because a new one would empty the copy.
+void RowLines::put_extension_mark(std::string* out) const {
+  rows::put_json_string(key_prefix_ + "\\+", &out->append("{\"key\":"));
+  out->append(",\"value\":{").append(as_extension(member_)).append("}}\n");
 }
 }  // namespace rs::postgres

@@ -12,13 +12,17 @@ namespace rs::postgres {
 // The names and values of the settings that every session of a source needs.
 constexpr const char* kValueSettings[][2] = {
     {"DateStyle", "ISO, YMD"},   {"TimeZone", "UTC"},     {"IntervalStyle", "postgres"},
-    {"extra_float_digits", "1"}, {"bytea_output", "hex"}, {"lc_monetary", "C"},
+    {"extra_float_digits", "1"}, {"bytea_output", "hex"}, {"array_nulls", "on"},
 };
 
 // Each of these appends to `out`. REQUIRES: the row has a cell for each column.
 void put_cell(const SourceTable& table, size_t column, const Cell& cell, std::string* out);  // If omitted, it is null.
 void put_row_object(const SourceTable& table, const Cells& row, std::string* out);
 void put_row_line(const SourceTable& table, const Cells& row, std::string* out);  // Of a table that is read once.
+
+// The same as put_cell(), for an event. Strict JSON has no NaN, no infinities, and one null. These numbers therefore
+// become strings, and the paths of the nulls that are JSON's are returned, such as "" or "[2]".
+std::vector<std::string> put_strict_cell(const SourceTable& table, size_t column, const Cell& cell, std::string* out);
 
 // Writes the changes of one followed table.
 class RowLines {
@@ -31,6 +35,7 @@ class RowLines {
   void put_row(const Cells& row, std::string* out);  // A value that the server has omitted stays as it was.
   void put_deletion(const Cells& row, std::string* out);
   void put_table_mark(std::string* out) const;  // See described_rows.h.
+  void put_extension_mark(std::string* out) const;
 
  private:
   void put_key(const Cells& row, std::string* out);

@@ -12,6 +12,7 @@
 #include "connectors/postgres/source/change_writer.h"
 #include "connectors/postgres/source/row_lines.h"
 #include "connectors/postgres/source/table_review.h"
+#include "connectors/postgres/source/value_screen.h"
 #include "connectors/postgres/statements.h"
 #include "format/change_lines.h"
 #include "rows/value/convert.h"
@@ -21,6 +22,7 @@ namespace {
 using ChangeKind = StreamMessage::Kind;
 
 constexpr const char* kMovedRow = "has moved a row without sending its large value";
+constexpr size_t kNotSent = SIZE_MAX;
 constexpr int kMostMovesWhileHeld = 8;  // A table whose rows move faster than it is copied would hold the job for good.
 
 // ALTER TABLE changes between varchar and text without rewriting the table.
@@ -31,31 +33,49 @@ bool has_same_values(uint32_t type, uint32_t other) {
 
 bool is_omitted(const Cell& cell) { return cell.kind == Cell::Kind::kUnchanged; }
 
-std::string first_member(const SourceInput& input, const SourceTable& table) {
+bool has_whole_key(const SourceTable& table, const Cells& row) {
+  return std::ranges::all_of(table.key, [&row](uint32_t column) { return row[column].kind == Cell::Kind::kText; });
+}
+
+std::string first_member(const SourceInput& input, const SourceTable& table, uint32_t edition) {
   const RowsFor rows_for = input.table.capture.rows_for;
   if (rows_for == RowsFor::kDirectories) {
     std::string member = std::string("\"") + kTableMember + "\":";
     rows::put_json_string(table.name.name, &member);
     return member;
   }
-  if (rows_for != RowsFor::kAnySink) return table_member(table);
+  if (rows_for != RowsFor::kAnySink) return in_edition(table_member(table), edition);
   // A sink that is a table learns the types of added columns in the same way.
   SourceTable added{.name = table.name};
   std::ranges::copy_if(table.columns, std::back_inserter(added.columns), [&](const SourceColumn& column) {
     return std::ranges::count(input.table.columns, column.name, &SourceColumn::name) == 0;
   });
-  return input.use.writes_only_tables && !added.columns.empty() ? table_member(added) : "";
+  const bool is_needed = !added.columns.empty() || (edition != 0 && gains_columns(input));
+  return input.use.writes_only_tables && is_needed ? in_edition(table_member(added), edition) : "";
 }
 
 class RowWriter final : public ChangeWriter {
  public:
-  RowWriter(FollowedTables* tables, BatchBuilder* builder) : tables_(*tables), builder_(*builder) {}
+  RowWriter(FollowedTables* tables, BatchBuilder* builder) : tables_(*tables), builder_(*builder), screen_(tables) {}
 
   void begin_copy(size_t table, Lsn, bool) override { replace_rows(table, tables_[table].has_rows); }
 
-  void add_copied(size_t table, const Cells& row) override {
+  // A row that fits into no line is written too, because the source then names it in its error.
+  Status add_copied(size_t table, const Cells& row) override {
+    RowLines& lines = format_of(table).lines;
+    new_row_ = row;
+    RS_RETURN_IF_ERROR(screen_.check_texts(tables_.input_of(table), lines.table(), &new_row_));
+    screen_.make_fit(tables_.input_of(table), &lines, &new_row_);
     lines_.clear();
-    format_of(table).lines.put_row(row, &lines_);
+    if (has_whole_key(lines.table(), new_row_)) lines.put_row(new_row_, &lines_);
+    builder_.add(tables_[table].place, lines_);
+    return Ok();
+  }
+
+  void add_null_columns(size_t table) override {
+    if (tables_.input_of(table).table.capture.rows_for != RowsFor::kTables) return;
+    lines_.clear();
+    format_of(table).lines.put_extension_mark(&lines_);
     builder_.add(tables_[table].place, lines_);
   }
 
@@ -94,9 +114,10 @@ class RowWriter final : public ChangeWriter {
  private:
   struct Format {
     RowLines lines;
+    uint32_t edition = 0;
     uint64_t checked = 0;             // The generation of the tables in which `lines` was known to be right.
     uint64_t relation = 0;            // The generation of the relation to which `places` belong.
-    std::vector<size_t> places = {};  // Of the job's columns among those of the stream.
+    std::vector<size_t> places = {};  // Of the job's columns among those of the stream, or kNotSent.
   };
 
   Format& format_of(size_t index) {
@@ -105,8 +126,9 @@ class RowWriter final : public ChangeWriter {
     if (format && format->checked == tables_.generation()) return *format;
     const SourceTable& table = tables_[index].table;
     const SourceInput& input = tables_.input_of(index);
-    if (!format || format->lines.table() != table)
-      format = Format{RowLines(table, first_member(input, table), input.table.capture.is_pattern)};
+    const uint32_t edition = tables_[index].notes.edition;
+    if (!format || format->lines.table() != table || format->edition != edition)
+      format = Format{RowLines(table, first_member(input, table, edition), input.table.capture.is_pattern), edition};
     format->checked = tables_.generation();
     return *format;
   }
@@ -132,6 +154,7 @@ class RowWriter final : public ChangeWriter {
     if (tables_[table].is_pending()) {
       tables_.copy_again(table, "was truncated");
     } else if (planned.follows_truncate || planned.capture.is_pattern || tables_[table].table.is_partitioned) {
+      if (tables_[table].notes.first_added != 0) ++tables_.edit(table).notes.edition;  // As for a copy.
       replace_rows(table, true);
       lines_ = kClearLine;
       if (!planned.capture.is_pattern && add_time(table, commit)) builder_.add(tables_[table].place, lines_);
@@ -162,8 +185,14 @@ class RowWriter final : public ChangeWriter {
       const SourceTable& table = tables_[index].table;
       const SourceColumn& column = table.columns[places.size()];
       const auto found = std::ranges::find(relation.columns, column.name, &SourceColumn::name);
-      if (found != relation.columns.end() && has_same_values(found->type, column.type))
-        places.push_back(static_cast<size_t>(found - relation.columns.begin()));
+      const size_t place =
+          found != relation.columns.end() ? static_cast<size_t>(found - relation.columns.begin()) : kNotSent;
+      // An older change lacks the last columns that were added without a copy. In any other order, they were renamed.
+      const uint32_t first_added = tables_[index].notes.first_added;
+      const bool is_added = first_added != 0 && column.number >= first_added;
+      if (place == kNotSent ? is_added
+                            : has_same_values(found->type, column.type) && (!is_added || places.back() < place))
+        places.push_back(place);
       else if (is_unused(input, table, column.name) && !tables_[index].is_pending())
         remove_column(places.size(), &tables_.edit(index).table);
       else
@@ -184,40 +213,48 @@ class RowWriter final : public ChangeWriter {
 
   std::string add_rows(size_t index, const StreamMessage& change, const ChangePlace& commit) {
     Format& format = format_of(index);
-    const std::vector<uint32_t>& key = format.lines.table().key;
+    const SourceTable& table = format.lines.table();
+    const std::vector<uint32_t>& key = table.key;
     const bool has_old = !change.old_row.empty(), has_new = change.kind != ChangeKind::kDelete;
     old_row_.clear();
     new_row_.clear();
     for (const size_t place : format.places) {
-      old_row_.push_back(has_old ? change.old_row[place] : Cell());
-      new_row_.push_back(has_new ? change.new_row[place] : Cell());
+      old_row_.push_back(has_old && place != kNotSent ? change.old_row[place] : Cell());
+      new_row_.push_back(has_new && place != kNotSent ? change.new_row[place] : Cell());
       if (is_omitted(new_row_.back()) && old_row_.back().kind == Cell::Kind::kText) new_row_.back() = old_row_.back();
     }
-    const auto is_lacking = [&](uint32_t column) {
-      return (has_old && old_row_[column].kind != Cell::Kind::kText) ||
-             (has_new && new_row_[column].kind != Cell::Kind::kText);
-    };
-    if (std::ranges::any_of(key, is_lacking) || (key.empty() && change.kind != ChangeKind::kInsert && !has_old))
+    if ((has_old && !has_whole_key(table, old_row_)) || (has_new && !has_whole_key(table, new_row_)) ||
+        (key.empty() && change.kind != ChangeKind::kInsert && !has_old))
       return "has sent a change without its key";
     const auto differs = [this](uint32_t column) { return old_row_[column] != new_row_[column]; };
     const bool leaves_key = has_old && (key.empty() || std::ranges::any_of(key, differs));
     // The old value is kept under the old key, which may belong to another task.
     if ((leaves_key || change.kind == ChangeKind::kInsert) && std::ranges::any_of(new_row_, is_omitted))
       return kMovedRow;
+    // A later change may have removed the value, and only a copy can get past it then.
+    if ((leaves_key && !passes_screen(index, &old_row_)) || (has_new && !passes_screen(index, &new_row_)))
+      return "has had a value that is too large or not UTF-8";
     const bool is_deferred = tables_[index].is_pending() && !broken(Variant::kPostgresChangesBeforeCopy);
     lines_.clear();
-    if (leaves_key) {
+    if (leaves_key && has_whole_key(table, old_row_)) {
       format.lines.put_deletion(old_row_, &lines_);
       add_time(index, commit);
     }
-    if (has_new) format.lines.put_row(new_row_, &lines_);
+    if (has_new && has_whole_key(table, new_row_)) format.lines.put_row(new_row_, &lines_);
     if (is_deferred) deferred_bytes_ += lines_.size();
     is_deferred ? void(deferred_[index].append(lines_)) : builder_.add(tables_[index].place, lines_);
     return "";
   }
 
+  bool passes_screen(size_t index, Cells* row) {
+    RowLines& lines = format_of(index).lines;
+    const SourceInput& input = tables_.input_of(index);
+    return screen_.check_texts(input, lines.table(), row).ok() && screen_.make_fit(input, &lines, row);
+  }
+
   FollowedTables& tables_;
   BatchBuilder& builder_;
+  ValueScreen screen_;
   std::vector<std::optional<Format>> formats_;
   std::map<size_t, std::string> deferred_;
   size_t deferred_bytes_ = 0;

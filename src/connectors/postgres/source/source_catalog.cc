@@ -43,7 +43,7 @@ SELECT c.oid, n.nspname, c.relname, c.relkind = 'p', array_to_string(above.oids,
     WHEN p.oid IS NOT NULL THEN hashtextextended(concat_ws(' ', p.oid, p.xmin, r.oid, s.oid, (
       SELECT min(d.xmin::text) FROM pg_depend d WHERE r.oid IS NULL AND d.classid = 'pg_class'::regclass
         AND d.objid = c.oid AND d.refclassid = 'pg_namespace'::regclass)), 0) | 1 END,
-  r.prqual IS NOT NULL AND s.oid IS NULL, r.oid IS NOT NULL
+  r.prqual IS NOT NULL AND s.oid IS NULL, r.oid IS NOT NULL, c.relnatts
 FROM found JOIN pg_class c ON c.oid = found.oid AND c.relkind IN ('r', 'p')
 JOIN pg_namespace n ON n.oid = c.relnamespace
 CROSS JOIN LATERAL (SELECT CASE WHEN c.relispartition THEN
@@ -97,6 +97,26 @@ constexpr const char* kTypes = R"(WITH RECURSIVE chain (declared, depth, type, m
     WHERE typtype = 'd' OR (typinput = 'array_in'::regproc AND array_type IS NULL))
   SELECT DISTINCT ON (declared) declared, type, modifier, array_type, delimiter FROM chain ORDER BY declared, depth DESC)";
 
+// The recursion reaches the types within arrays, domains, composite types and ranges. Built-in types have OIDs below
+// 16384, and of those only money (790) and its array depend on anything. A label that is renamed gets a new xmin.
+constexpr const char* kSpellings = R"(WITH RECURSIVE used AS (
+  SELECT DISTINCT attrelid, atttypid FROM pg_attribute
+  WHERE attrelid = ANY ($1::oid[]) AND attnum > 0 AND (atttypid >= 16384 OR atttypid IN (790, 791))),
+within (declared, type) AS (
+  SELECT atttypid, atttypid FROM used UNION
+  SELECT declared, part FROM within JOIN pg_type t ON t.oid = type, LATERAL (
+    SELECT typelem UNION ALL SELECT typbasetype
+    UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = typrelid AND attnum > 0
+    UNION ALL SELECT rngsubtype FROM pg_range r
+      WHERE typtype IN ('r', 'm') AND t.oid IN (rngtypid, (to_jsonb(r) ->> 'rngmultitypid')::oid)) AS parts (part))
+SELECT attrelid, declared, hashtext(spelling) & 2147483647 FROM used JOIN within ON declared = atttypid, LATERAL (
+  SELECT concat_ws(' ', oid, xmin) FROM pg_enum WHERE enumtypid = type
+  UNION ALL SELECT 1000::money::text WHERE type = 790) AS spellings (spelling) ORDER BY 1, 2, 3)";
+
+// Only a partition remembers the default that its rows got with a new column.
+constexpr const char* kDefaultsOfPartitions = R"(SELECT DISTINCT root, attname
+FROM unnest($1::oid[], $2::oid[]) AS leaf (root, id) JOIN pg_attribute ON attrelid = id WHERE atthasmissing)";
+
 // It has a row for each table that the publication names, or else one.
 constexpr const char* kPublication = R"(SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate,
   to_jsonb(p) ->> 'pubviaroot' = 'true', n.nspname, c.relname
@@ -127,7 +147,8 @@ TableState table_from(const std::vector<std::string>& row) {
                    .is_owned = row[6] == "t",
                    .membership = catalog_number<int64_t>(row[7]),
                    .has_row_filter = row[8] == "t",
-                   .is_listed = row[9] == "t"};
+                   .is_listed = row[9] == "t",
+                   .last_number = catalog_number(row[10])};
   for (const absl::string_view oid : absl::StrSplit(row[4], ' ', absl::SkipEmpty()))
     state.ancestors.push_back(catalog_number(std::string(oid)));
   return state;
@@ -167,7 +188,7 @@ StatusOr<std::vector<TableState>> SourceCatalog::read_tables(const Subscription&
   RS_ASSIGN_OR_RETURN(rows, sql_.query(with_published(sql_, kTables),
                                        {subscription.publication(), text_array(wanted[0][0]), text_array(wanted[0][1]),
                                         text_array(wanted[1][0]), text_array(wanted[1][1])},
-                                       10));
+                                       11));
   std::vector<TableState> states;
   states.reserve(rows.size());
   for (const std::vector<std::string>& row : rows) states.push_back(table_from(row));
@@ -183,6 +204,8 @@ StatusOr<std::vector<TableState>> SourceCatalog::read_tables(const Subscription&
   RS_RETURN_IF_ERROR(read_columns(subscription, text_array(oids), tables));
   RS_RETURN_IF_ERROR(read_children(text_array(oids), tables));
   RS_RETURN_IF_ERROR(read_files(text_array(oids), tables));
+  RS_RETURN_IF_ERROR(read_spellings(text_array(oids), tables));
+  RS_RETURN_IF_ERROR(read_defaults_of_partitions(tables));
   return states;
 }
 
@@ -232,6 +255,33 @@ Status SourceCatalog::read_files(const std::string& oids, const TablesByOid& tab
                                     .is_logged = row[4] == "t",
                                     .identity = row[5][0],
                                     .has_large_values = row[6] == "t"});
+  }
+  return Ok();
+}
+
+Status SourceCatalog::read_spellings(const std::string& oids, const TablesByOid& tables) {
+  RS_ASSIGN_OR_RETURN(rows, sql_.query(kSpellings, {oids}, 3));
+  for (const std::vector<std::string>& row : rows) {
+    const auto table = tables.find(catalog_number(row[0]));
+    if (table == tables.end()) return sql_.unexpected_response();
+    table->second->spellings.emplace_back(catalog_number(row[1]), catalog_number(row[2]));
+  }
+  return Ok();
+}
+
+Status SourceCatalog::read_defaults_of_partitions(const TablesByOid& tables) {
+  std::vector<std::string> roots, partitions;
+  for (const auto& [oid, table] : tables) {
+    if (!table->is_partitioned) continue;
+    for (const TableState::File& file : table->files) partitions.push_back(std::to_string(file.oid));
+    roots.resize(partitions.size(), std::to_string(oid));
+  }
+  if (roots.empty()) return Ok();
+  RS_ASSIGN_OR_RETURN(rows, sql_.query(kDefaultsOfPartitions, {text_array(roots), text_array(partitions)}, 2));
+  for (const std::vector<std::string>& row : rows) {
+    const auto table = tables.find(catalog_number(row[0]));
+    if (table == tables.end()) return sql_.unexpected_response();
+    for (TableState::Column& column : table->second->columns) column.has_default |= column.name == row[1];
   }
   return Ok();
 }

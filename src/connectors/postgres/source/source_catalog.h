@@ -30,6 +30,8 @@ class SourceCatalog {
   Status read_columns(const Subscription& subscription, const std::string& oids, const TablesByOid& tables);
   Status read_children(const std::string& oids, const TablesByOid& tables);
   Status read_files(const std::string& oids, const TablesByOid& tables);
+  Status read_spellings(const std::string& oids, const TablesByOid& tables);
+  Status read_defaults_of_partitions(const TablesByOid& tables);
 
   SqlSession& sql_;
   std::map<uint32_t, SourceColumn> types_;  // By their OID.

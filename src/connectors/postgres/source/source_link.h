@@ -12,7 +12,8 @@ constexpr int64_t kReceiveNs = 500'000'000;                                 // S
 
 class SourceLink {
   const Target target_;
-  const bool replicates_;
+  const Rules& rules_;
+  const bool follows_, replicates_;
   std::unique_ptr<ReadingConnection> unowned_;  // Until `sql` takes it.
 
  public:

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/status.h"
@@ -63,6 +64,10 @@ std::string encode_source_table(const SourceTable& table);
 StatusOr<SourceTable> decode_source_table(std::string_view bytes);  // Errors: kStateDamaged.
 bool has_valid_columns(const SourceTable& table);                   // Their names, and the indexes of the key.
 
+// What decides the text of values, such as the labels of an enum. Each pair has the OID of a column's type, and a hash
+// that is gone once some stored value of that type has another text. They are in ascending order.
+using Spellings = std::vector<std::pair<uint32_t, uint32_t>>;
+
 // A table as the catalog describes it now.
 struct TableState {
   struct Column : SourceColumn {
@@ -94,7 +99,9 @@ struct TableState {
   // concerns the table changes it.
   int64_t membership = 0;
   bool has_row_filter = false;
-  bool is_listed = true;  // The publication names it, so the server does not let it become unlogged.
+  bool is_listed = true;     // The publication names it, so the server does not let it become unlogged.
+  uint32_t last_number = 0;  // The highest attnum that a column has had, even one that was dropped.
+  Spellings spellings = {};
 
   bool has_full_identity() const;
 };

@@ -1,5 +1,6 @@
 #include "connectors/postgres/source/sql_snapshot.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -63,7 +64,9 @@ Status SqlSnapshot::create_slot() {
 Status SqlSnapshot::begin(const std::string& exported) {
   RS_RETURN_IF_ERROR(reader_.sql.connect());
   RS_RETURN_IF_ERROR(reader_.sql.run("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
-  if (!exported.empty()) RS_RETURN_IF_ERROR(reader_.sql.run("SET TRANSACTION SNAPSHOT " + quote_text(exported)));
+  // The snapshot ends with the connection that has exported it. The SQLSTATE for that differs between versions.
+  const Status imported = exported.empty() ? Ok() : reader_.sql.run("SET TRANSACTION SNAPSHOT " + quote_text(exported));
+  if (!imported.ok()) return make_error(ErrorId::kServerAway, report_of(imported).message);
   RS_RETURN_IF_ERROR(reader_.set_for_transaction());
   RS_ASSIGN_OR_RETURN(pid, reader_.process_id());
   reader_pid_ = pid;
@@ -101,6 +104,7 @@ Status SqlSnapshot::copy(const SourceTable& table, const std::vector<std::string
     filter = rows[0][0];
   }
   awaits_first_row_ = true;
+  copied_ = table.text();
   return reader_.sql.status_of(reader_.wire.send("COPY (" + select_rows(table, after, filter) + limit + ") TO STDOUT"));
 }
 
@@ -109,13 +113,20 @@ StatusOr<std::optional<std::string_view>> SqlSnapshot::next_row() {
   if (awaits_first_row_) {
     const std::optional<SqlResult> started = reader_.wire.await(kReceiveNs);
     if (!started) return std::nullopt;
-    RS_RETURN_IF_ERROR(reader_.sql.status_of(started->error));
+    RS_RETURN_IF_ERROR(status_of_copy(started->error));
     awaits_first_row_ = false;
   }
   const CopyData data = reader_.wire.receive_copy(kReceiveNs);
-  RS_RETURN_IF_ERROR(reader_.sql.status_of(data.error));
+  RS_RETURN_IF_ERROR(status_of_copy(data.error));
   if (data.has_ended) return std::optional(std::string_view());
   return data.bytes.empty() ? std::nullopt : std::optional(data.bytes);
+}
+
+Status SqlSnapshot::status_of_copy(const std::optional<SqlError>& error) const {
+  const Status status = reader_.sql.status_of(error);
+  if (!error || std::ranges::count(kUntranslatableText, error->state) == 0) return status;
+  const ErrorReport report = report_of(status);
+  return make_error(report.row->id, copied_ + ": " + report.message, report.details);
 }
 
 // A single read can do without a second connection, if the server or a pooler has none to spare.

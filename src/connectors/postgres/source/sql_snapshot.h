@@ -35,6 +35,7 @@ class SqlSnapshot final : public Snapshot {
   Status create_slot();
   Status begin(const std::string& exported);
   Status copy(const SourceTable& table, const std::vector<std::string>& after, const char* limit);
+  Status status_of_copy(const std::optional<SqlError>& error) const;
   Status cancel_if_awaited(SourceLink* watcher) const;
 
   const Subscription subscription_;
@@ -43,6 +44,7 @@ class SqlSnapshot final : public Snapshot {
   SourceLink reader_;
   std::optional<SourceLink> second_;  // It has the temporary slot, or watches an ordinary transaction.
   std::vector<TableState> locked_;
+  std::string copied_;       // It names the table whose rows are being sent.
   uint32_t reader_pid_ = 0;  // It is zero until the transaction has begun.
   bool is_creating_slot_ = false, awaits_first_row_ = false, can_watch_ = true;
 };

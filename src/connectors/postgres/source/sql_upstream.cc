@@ -1,12 +1,16 @@
 #include "connectors/postgres/source/sql_upstream.h"
 
+#include <algorithm>
+
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/postgres/source/describe_source.h"
 #include "connectors/postgres/source/publication.h"
+#include "connectors/postgres/source/server_upgrade.h"
 #include "connectors/postgres/source/slot_checks.h"
 #include "connectors/postgres/source/sql_snapshot.h"
 #include "connectors/postgres/statements.h"
@@ -21,7 +25,9 @@ constexpr const char* kServerState = R"(SELECT slot_name, confirmed_flush_lsn, r
   facts ->> 'wal_status' = 'lost' OR facts ->> 'invalidation_reason' IS NOT NULL OR facts ->> 'conflicting' = 'true',
   active, facts ->> 'failover', facts ->> 'synced', pg_is_in_recovery(),
   (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint,
-  (extract(epoch FROM now() - '2000-01-01 00:00+00') * 1000000)::bigint, )";
+  (extract(epoch FROM now() - '2000-01-01 00:00+00') * 1000000)::bigint,
+  current_setting('server_encoding') = 'SQL_ASCII', txid_snapshot_xmin(txid_current_snapshot()) % 4294967296,
+  CASE WHEN NOT pg_is_in_recovery() THEN pg_current_wal_insert_lsn() END, )";
 constexpr const char* kFromSlots =
     " FROM (SELECT) AS one LEFT JOIN pg_replication_slots s ON slot_name = $1, to_jsonb(s) AS facts";
 
@@ -32,15 +38,27 @@ WHERE starts_with(s.slot_name, $1) AND a.application_name COLLATE "C" BETWEEN 'r
 constexpr const char* kDropSlot =
     "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1 AND NOT temporary";
 
+// The standbys for which a failover slot waits, and how far each has come.
+constexpr const char* kLaggingStandbys = R"(SELECT name, restart_lsn
+FROM regexp_split_to_table(lower(current_setting('synchronized_standby_slots')), '[\s,"]+') AS name
+LEFT JOIN pg_replication_slots ON slot_name = name AND slot_type = 'physical' AND invalidation_reason IS NULL
+WHERE name <> '' AND (restart_lsn < pg_current_wal_flush_lsn()) IS NOT FALSE)";
+constexpr uint64_t kStandbyPatienceMicros = 900'000;
+
+// The result is null if one of the tables or partitions $1 has a page, or is gone.
+constexpr const char* kPlaceWithoutRows = R"(SELECT CASE
+  WHEN EXISTS (SELECT FROM unnest($1::oid[]) AS id WHERE pg_relation_size(id) IS DISTINCT FROM 0) THEN NULL
+  WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END)";
+
 struct ServerState {
-  Inspection seen;               // It has no tables and no publication.
-  bool lacks_failover = false;   // The slot could be kept on standbys, but is not.
-  bool is_copy_of_slot = false;  // The server is a standby, which keeps the slot for its primary.
+  Inspection seen;                 // It has no tables and no publication.
+  std::optional<bool> fails_over;  // Whether the slot is kept on standbys. It is unset if that cannot be chosen.
+  bool is_copy_of_slot = false;    // The server is a standby, which keeps the slot for its primary.
   bool has_wildcard = false;
 };
 
 StatusOr<ServerState> read_server_state(SqlSession* sql, const std::string& slot) {
-  RS_ASSIGN_OR_RETURN(rows, sql->query(absl::StrCat(kServerState, kHasStandbyWildcard, kFromSlots), {slot}, 12));
+  RS_ASSIGN_OR_RETURN(rows, sql->query(absl::StrCat(kServerState, kHasStandbyWildcard, kFromSlots), {slot}, 15));
   ServerState state;
   if (rows.size() != 1 || !absl::SimpleAtoi(rows[0][9], &state.seen.server_start) ||
       !absl::SimpleAtoi(rows[0][10], &state.seen.time))
@@ -54,9 +72,12 @@ StatusOr<ServerState> read_server_state(SqlSession* sql, const std::string& slot
                      .held_bytes = oldest == 0 || oldest > end ? 0 : end - oldest,
                      .is_active = row[5] == "t"};
   state.seen.is_standby = row[8] == "t";
-  state.lacks_failover = row[6] == "false" && !state.seen.is_standby;
+  if (!row[6].empty() && !state.seen.is_standby) state.fails_over = row[6] == "true";
   state.is_copy_of_slot = row[7] == "true" && state.seen.is_standby;
-  state.has_wildcard = row[11] == "t";
+  state.has_wildcard = row[14] == "t";
+  state.seen.has_unchecked_text = row[11] == "t";
+  if (sql->server_version() >= kFirstVersionWithFailover && absl::SimpleAtoi(row[12], &state.seen.horizon.transaction))
+    state.seen.horizon.lsn = parse_lsn(row[13]);
   return state;
 }
 
@@ -71,7 +92,8 @@ class SqlUpstream final : public Upstream {
         catalog_(&plain_.sql) {}
 
   StatusOr<Inspection> inspect(const KnowsFile& knows) override {
-    if (!std::exchange(is_connected_, true)) RS_RETURN_IF_ERROR(connect());
+    const bool is_first = !std::exchange(is_connected_, true);
+    if (is_first) RS_RETURN_IF_ERROR(connect());
     RS_ASSIGN_OR_RETURN(server, read_server_state(&plain_.sql, slot_));
     server_ = std::move(server);
     // The server would take a confirmation of the job for that of a standby. Tools for failover set * only for a time.
@@ -82,6 +104,12 @@ class SqlUpstream final : public Upstream {
       return make_error(ErrorId::kServerAway,
                         "PostgreSQL is a standby, and can use the job's slot once it is promoted");
     Inspection seen = server_.seen;
+    if (is_first && server_.fails_over.has_value()) {
+      RS_ASSIGN_OR_RETURN(trace, read_upgrade_trace(&plain_.sql, slot_));
+      seen.upgrade = trace;
+    }
+    if (server_.fails_over == true) RS_RETURN_IF_ERROR(watch_standbys());
+    seen.slot.awaited_standbys = server_.fails_over == true ? awaited_standbys_ : "";
     RS_RETURN_IF_ERROR(plain_.sql.run("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
     RS_ASSIGN_OR_RETURN(publication, catalog_.read_publication(subscription_));
     RS_ASSIGN_OR_RETURN(tables, catalog_.read_tables(subscription_));
@@ -101,14 +129,27 @@ class SqlUpstream final : public Upstream {
     SqlSnapshot::Links links{.watcher = &plain_};
     if (creates_slot) {
       if (server_.seen.slot.is_lost) RS_RETURN_IF_ERROR(plain_.sql.change(kDropSlot, {slot_}).status());
-      const bool fails_over = plain_.sql.server_version() >= kFirstVersionWithFailover && !subscription_.is_temporary &&
-                              !server_.seen.is_standby;
+      const bool fails_over =
+          plain_.sql.server_version() >= kFirstVersionWithFailover && wants_failover() && !server_.seen.is_standby;
       links.creator = &replication_;
       links.command =
           absl::StrCat("CREATE_REPLICATION_SLOT ", slot_, subscription_.is_temporary ? " TEMPORARY" : "",
                        " LOGICAL pgoutput ", fails_over ? "(SNAPSHOT 'export', FAILOVER)" : "EXPORT_SNAPSHOT");
     }
     return std::make_unique<SqlSnapshot>(subscription_, connection_, std::move(links));
+  }
+
+  // The first look may wait for a command that empties a table, so the place is read after it, and confirmed by
+  // another.
+  StatusOr<Lsn> place_without_rows(std::span<const TableState> tables) override {
+    std::vector<uint32_t> files;
+    for (const TableState& table : tables)
+      for (const TableState::File& file : table.files) files.push_back(file.oid);
+    const std::string oids = "{" + absl::StrJoin(files, ",") + "}";
+    RS_ASSIGN_OR_RETURN(first, plain_.sql.query(kPlaceWithoutRows, {oids}, 1));
+    if (first.size() != 1 || first[0][0].empty()) return 0;
+    RS_ASSIGN_OR_RETURN(second, plain_.sql.query(kPlaceWithoutRows, {oids}, 1));
+    return has_one_value(second, "") ? 0 : parse_lsn(first[0][0]);
   }
 
   Status describe_types(std::span<SourceColumn> columns) override {
@@ -119,8 +160,9 @@ class SqlUpstream final : public Upstream {
 
   Status start_stream(Lsn from) override {
     RS_CHECK(from != 0, "the slot is known");
-    if (server_.lacks_failover && !subscription_.is_temporary)
-      RS_RETURN_IF_ERROR(replication_.sql.run("ALTER_REPLICATION_SLOT " + slot_ + " (FAILOVER)"));
+    if (server_.fails_over == !wants_failover())
+      RS_RETURN_IF_ERROR(replication_.sql.run(
+          absl::StrCat("ALTER_REPLICATION_SLOT ", slot_, " (FAILOVER ", wants_failover() ? "true)" : "false)")));
     const bool has_messages = subscription_.has_events() && plain_.sql.server_version() >= kFirstVersionWithMessages;
     return replication_.sql.run(absl::StrCat(
         "START_REPLICATION SLOT ", slot_, " LOGICAL ", lsn_text(from), " (proto_version '1', publication_names '",
@@ -150,6 +192,24 @@ class SqlUpstream final : public Upstream {
     return replication_.connect();
   }
 
+  bool wants_failover() const {
+    const auto forbids = [](const SourceInput& input) { return !input.is_dropped && !input.fails_over; };
+    return !subscription_.is_temporary && std::ranges::none_of(subscription_.inputs, forbids);
+  }
+
+  // A standby is always a little behind, so only one that has not moved for a while counts.
+  Status watch_standbys() {
+    if (server_.seen.time - standbys_time_ < kStandbyPatienceMicros) return Ok();
+    RS_ASSIGN_OR_RETURN(lagging, plain_.sql.query(kLaggingStandbys, {}, 2));
+    std::vector<std::string> names;
+    for (const std::vector<std::string>& standby : lagging)
+      if (std::ranges::count(lagging_standbys_, standby) > 0) names.push_back(standby[0]);
+    awaited_standbys_ = absl::StrJoin(names, " and ");
+    lagging_standbys_ = std::move(lagging);
+    standbys_time_ = server_.seen.time;
+    return Ok();
+  }
+
   // This takes a lock on each of them for a moment, unlike the queries of the catalog.
   Status measure_attached(const KnowsFile& knows, TableState* state) {
     for (TableState::File& file : state->files) {
@@ -166,7 +226,10 @@ class SqlUpstream final : public Upstream {
   SourceLink plain_, replication_;
   SourceCatalog catalog_;
   bool is_connected_ = false;
-  ServerState server_;  // As of the last inspection.
+  ServerState server_;        // As of the last inspection.
+  SqlRows lagging_standbys_;  // As of standbys_time_.
+  uint64_t standbys_time_ = 0;
+  std::string awaited_standbys_;
 };
 }  // namespace
 

@@ -26,7 +26,7 @@ std::string slot_name(const ExternalEnd& end, const SourceTable& table) {
 }
 
 Status check_source_settings(const Settings& settings) {
-  const auto refuse = [](const char* message, const char* next) {
+  const auto refuse = [](const std::string& message, const char* next) {
     return make_error(ErrorId::kBadValue, message, {{"next", next}});
   };
   const ChangeFormat changes = change_format_of(settings);
@@ -36,8 +36,11 @@ Status check_source_settings(const Settings& settings) {
     return refuse("a query cannot be followed", "follow its tables with changes=on, and do the rest in the job");
   if (changes != ChangeFormat::kUpserts && settings.contains("truncate"))
     return refuse("truncate= applies only to a table that is followed with changes=on", "use changes=on, or remove it");
-  if (changes == ChangeFormat::kNone && settings.contains("publication"))
-    return refuse("publication= applies only to a table that is followed", "add changes=on");
+  for (const std::string name : {"publication", "recopy", "bad_values", "failover"})
+    if (changes == ChangeFormat::kNone && settings.contains(name))
+      return refuse(name + "= applies only to a table that is followed", "add changes=on");
+  if (changes != ChangeFormat::kEvents && settings.contains("messages"))
+    return refuse("messages= applies only to events", "use changes=events, or remove it");
   if (changes != ChangeFormat::kEvents && settings.contains("copy"))
     return refuse("copy=none applies only to events", "use changes=events, or remove it");
   return Ok();
@@ -96,6 +99,12 @@ StatusOr<Subscription> subscription_of(const ExternalEnd& end, const ExternalAcc
   table.follows_truncate = end.settings.contains("truncate");  // An update may have changed the setting.
   SourceInput input{.table = std::move(table)};
   input.has_deletion_times = has_deletion_times(end.settings);
+  input.nulls_bad_values = end.settings.contains("bad_values");
+  input.fails_over = !end.settings.contains("failover");
+  if (end.settings.contains("recopy"))
+    input.recopied = absl::StrSplit(end.settings.at("recopy"), ',', absl::SkipEmpty());
+  input.message_prefixes = absl::StrSplit(end.settings.contains("messages") ? end.settings.at("messages") : "*", ',');
+  std::erase(input.message_prefixes, "none");
   return Subscription{end.url, access.connections, {std::move(input)}, slot};
 }
 }  // namespace rs::postgres

@@ -44,4 +44,7 @@ class TableCopier {
 
 // The tables that the next snapshot has to lock.
 std::vector<TableName> tables_to_copy(const FollowedTables& tables);
+// Returns a snapshot that waits for no transaction if all those tables are empty, and otherwise null. They must have
+// been reviewed since they were published.
+StatusOr<std::unique_ptr<Snapshot>> snapshot_without_rows(const FollowedTables& tables, Upstream* upstream);
 }  // namespace rs::postgres

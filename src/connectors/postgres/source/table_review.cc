@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "connectors/postgres/advice.h"
 #include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/source/partitions.h"
@@ -146,6 +147,33 @@ bool has_only_nulls(const SourceColumn& gained, const SourceTable& before, const
          !std::ranges::find(now.columns, gained.name, &StateColumn::name)->has_default;
 }
 
+// Returns the columns of `next` that were added since the last look, if they were null in all rows then. A column that
+// was added and dropped meanwhile would look like one of them in the stream. A row without a key is identified by all
+// its columns.
+std::vector<SourceColumn> null_columns(const SourceInput& input, const FollowedTable& followed, const SourceTable& next,
+                                       const TableState& now) {
+  const uint32_t last_number = followed.notes.last_number;
+  if (!gains_columns(input) || input.table.capture.has_events || followed.stage != FollowedTable::Stage::kCopied ||
+      followed.table.key.empty() || last_number == 0)
+    return {};
+  std::vector<SourceColumn> added;
+  for (const SourceColumn& column : next.columns)
+    if (column.number > last_number && column_named(followed.table, column.name) == nullptr &&
+        has_only_nulls(column, followed.table, now))
+      added.push_back(column);
+  return last_number + added.size() == now.last_number ? added : std::vector<SourceColumn>();
+}
+
+// A new label of an enum changes no row.
+std::string change_of_spellings(const Spellings& before, const SourceTable& next, const TableState& now) {
+  for (const auto& spelling : before) {
+    if (std::ranges::binary_search(now.spellings, spelling)) continue;
+    const auto column = std::ranges::find(next.columns, spelling.first, &SourceColumn::type);
+    if (column != next.columns.end()) return "has a renamed label or another currency in its column " + column->name;
+  }
+  return "";
+}
+
 std::string change_of_columns(const SourceInput& input, const SourceTable& before, const SourceTable& next,
                               const TableState& now, bool is_rewritten) {
   const Capture& capture = input.table.capture;
@@ -269,12 +297,20 @@ void remove_column(size_t column, SourceTable* table) {
 }
 
 StatusOr<std::string> review_table(const SourceInput& input, const TableState& now, bool may_hide_changes,
-                                   FollowedTable* followed) {
+                                   const Rules& rules, FollowedTable* followed) {
   const SourceTable before = followed->table, whole = whole_table(input.table, now);
   const bool is_rewritten = followed->files && !now.is_partitioned && *followed->files != files_of(now);
   RS_ASSIGN_OR_RETURN(next,
                       follows_any_change(input.table) ? whole : columns_to_read(input, before, whole, is_rewritten));
-  std::string why = before.oid != now.oid ? "was replaced" : change_of_columns(input, before, next, now, is_rewritten);
+  SourceTable extended = before;
+  if (rules.adds_null_columns && !is_rewritten)
+    extended.columns.append_range(null_columns(input, *followed, next, now));
+  TableNotes& notes = followed->notes;
+  if (extended.columns.size() > before.columns.size() && notes.first_added == 0)
+    notes.first_added = notes.last_number + 1;
+  std::string why =
+      before.oid != now.oid ? "was replaced" : change_of_columns(input, extended, next, now, is_rewritten);
+  if (why.empty()) why = change_of_spellings(notes.spellings, next, now);
   // It may have withheld changes for a time.
   if (why.empty() && (now.membership == 0 || (followed->membership != 0 && followed->membership != now.membership)))
     why = "is in a publication that was altered";
@@ -290,12 +326,15 @@ StatusOr<std::string> review_table(const SourceInput& input, const TableState& n
   followed->files = files_of(now);
   followed->links = links_of(now);
   followed->membership = now.membership;
+  notes.spellings = now.spellings;
+  notes.last_number = now.last_number;
   return why;
 }
 
 bool is_same_table(const TableState& before, const TableState& after) {
   return before.oid == after.oid && before.columns == after.columns && files_of(before) == files_of(after) &&
-         links_of(before) == links_of(after) && before.membership == after.membership;
+         links_of(before) == links_of(after) && before.membership == after.membership &&
+         before.spellings == after.spellings;
 }
 
 const TableState* find_table(std::span<const TableState> sorted, const TableName& name) {

@@ -33,7 +33,7 @@ void remove_column(size_t column, SourceTable* table);  // REQUIRES: it is not i
 // text. `may_hide_changes`: while the publication has a parent of the table, a change may leave no trace in the stream.
 // Errors: kTableChanged, if the job needs what the table no longer has.
 StatusOr<std::string> review_table(const SourceInput& input, const TableState& now, bool may_hide_changes,
-                                   FollowedTable* followed);
+                                   const Rules& rules, FollowedTable* followed);
 
 // True if no command has altered the table between these two states.
 bool is_same_table(const TableState& before, const TableState& after);

@@ -13,6 +13,7 @@
 #include "connectors/postgres/source/column_use.h"
 #include "connectors/postgres/source/feed.h"
 #include "connectors/postgres/source/subscription.h"
+#include "connectors/postgres/source/value_screen.h"
 #include "engine/source/input_slots.h"
 #include "format/text/scan.h"
 
@@ -44,10 +45,19 @@ StatusOr<std::map<size_t, SourceInput>> inputs_of_feed(const SourceContext& cont
     RS_ASSIGN_OR_RETURN(end, decode_end(source.config));
     RS_ASSIGN_OR_RETURN(subscription, subscription_of(end, access));
     if (subscription.slot != slot) continue;
-    inputs[input] = {subscription.inputs[0].table, column_use(*context.job, input), source.is_dropped,
-                     subscription.inputs[0].has_deletion_times};
+    SourceInput& found = inputs[input] = subscription.inputs[0];
+    found.use = column_use(*context.job, input);
+    found.is_dropped = source.is_dropped;
   }
   return inputs;
+}
+
+// A quarantine takes longer lines. By default, Kafka takes a million bytes, in which an envelope must fit too.
+size_t longest_harmless_line(const Graph& job) {
+  constexpr size_t kLongestInKafka = 990'000;
+  const size_t most = std::max(job.max_line_bytes, job.read_line_bytes);
+  const auto writes_topic = [](const TaskSpec& task) { return task.sink && task.sink->connector == "kafka"; };
+  return most == kDefaultLineLimitBytes && std::ranges::any_of(job.tasks, writes_topic) ? kLongestInKafka : most;
 }
 
 class TableSource final : public Source {
@@ -127,9 +137,7 @@ class TableSource final : public Source {
     return make_error(
         ErrorId::kLineTooLong, absl::StrCat(name_, ": a row of more than ", most_row_bytes_, " bytes"),
         {{"key", std::string(row.substr(kKeyStart, std::min(row.find(",\"value\":") - kKeyStart, kMostKeyBytes)))},
-         {"next", row.size() <= kLargestLineLimitBytes
-                      ? "update the job with --max-line 16MiB"
-                      : "start over with a publication= whose column list or row filter leaves the large value out"}});
+         {"next", row.size() <= kLargestLineLimitBytes ? "update the job with --max-line 16MiB" : kBadValueAdvice}});
   }
 
   // The inputs whose slots have the same name share a feed, which the one with the lowest input slot
@@ -141,6 +149,8 @@ class TableSource final : public Source {
     const bool may_share = context.job != nullptr && !subscription.slot.empty();
     if (!subscription.slot.empty() && !subscription.has_events()) most_row_bytes_ = context.graph.max_line_bytes;
     subscription.skips_missing = context.graph.source.skip_missing;
+    subscription.most_line_bytes = longest_harmless_line(context.job != nullptr ? *context.job : context.graph);
+    subscription.rules = &context.graph.rules();
     subscription.inputs[0].is_dropped = context.graph.source.is_dropped;
     subscription.inputs[0].use = column_use(context.job != nullptr ? *context.job : context.graph, context.input);
     bool creates_feed = true;

@@ -89,6 +89,7 @@ enum class SourceStory {
   kPartitionsExchanged,
   kEvents,
   kRestoredAndAccepted,
+  kUpgraded,
 };
 
 class SourceRun : public ConnectorRig {
@@ -154,6 +155,11 @@ class SourceRun : public ConnectorRig {
       server_.restore(random_.below(8));
       for (int i = 0; i < 8; ++i) server_.commit(3);  // The log passes the job's position.
       may_have_lost_ = story_ == SourceStory::kRestored;
+    }
+    if (story_ == SourceStory::kUpgraded && state_ > 1) {
+      if (random_.coin()) server_.commit(5);
+      server_.upgrade();
+      may_have_lost_ = true;  // A job that has never caught up cannot tell the upgrade from a new slot.
     }
     if (server_.is_partitioned && random_.coin()) server_.exchange_partition();
     start(TaskId(0));
@@ -267,6 +273,32 @@ TEST(PostgresSourceTest, ARestoredServerStopsTheJobUnlessTheResultIsRight) {
   EXPECT_LT(stopped, kSourceSeeds);
 }
 
+TEST(PostgresSourceTest, AnUpgradedServerNeverGivesAWrongResult) {
+  uint64_t stopped = 0;
+  for (uint64_t seed = 1; seed <= kSourceSeeds; ++seed) {
+    SourceRun run(SourceStory::kUpgraded, seed);
+    ASSERT_EQ(run.play(), "") << "seed " << seed;
+    stopped += run.reports_loss() ? 1 : 0;
+  }
+  EXPECT_LT(stopped, kSourceSeeds / 2);
+}
+
+TEST(PostgresSourceTest, AnEmptyTableIsClearedWithoutASnapshot) {
+  FakeUpstream server(1);
+  server.is_partitioned = true;
+  server.commit(80);
+  const Subscription subscription = subscription_to(&server, {"t0"});
+  const auto fetcher = make_change_fetcher(&server, subscription, restore_position({}, subscription).value(), 100);
+  for (int call = 0; call < 50; ++call) ASSERT_TRUE(fetcher->fetch({}).ok());
+  while (!server.states.back()[0].empty()) server.exchange_partition();
+  std::string lines;
+  for (int call = 0; call < 50; ++call)
+    if (const std::optional<LineBatch> batch = fetcher->fetch({.inspects = true}).value().batch)
+      lines += batch->lines[0];
+  EXPECT_TRUE(lines.contains(kClearLine) && lines.ends_with(kReleaseLine)) << lines;
+  EXPECT_EQ(server.copies[0], 1);
+}
+
 TEST(PostgresSourceTest, APositionWithoutAHistorySurvivesASlotThatFallsBack) {
   FakeUpstream server(1);
   const Subscription subscription = subscription_to(&server, {"t0"});
@@ -323,6 +355,7 @@ TEST(PostgresSourceTest, BrokenVariantsAreCaught) {
       {Variant::kPostgresKeepsOldChanges, SourceStory::kFollowed, "never had"},
       {Variant::kPostgresChangesBeforeCopy, SourceStory::kPartitionsExchanged, "never had"},
       {Variant::kPostgresCopiesEarly, SourceStory::kEvents, "out of order"},
+      {Variant::kPostgresTrustsUpgrade, SourceStory::kUpgraded, "never had"},
       {Variant::kPostgresKeepsHalf, SourceStory::kFinite, "repeats rows"}};
   for (const auto& [variant, story, words] : cases) {
     broken_variant = variant;

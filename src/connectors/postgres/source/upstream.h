@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/released/revision.h"
 #include "connectors/external/connection.h"
 #include "connectors/postgres/source/pgoutput.h"
 #include "connectors/postgres/source/source_table.h"
@@ -28,6 +29,11 @@ struct SourceInput {
   ColumnUse use = {};
   bool is_dropped = false;          // An update has removed it from the job.
   bool has_deletion_times = false;  // It has history=timed.
+  // An update may change the settings below.
+  bool nulls_bad_values = false;                   // bad_values=null
+  bool fails_over = true;                          // It lacks failover=off.
+  std::vector<std::string> recopied = {};          // The patterns of recopy=.
+  std::vector<std::string> message_prefixes = {};  // The patterns of messages=.
 };
 
 // The inputs that a job follows through one slot, or one table or query that it reads once. An input keeps its place
@@ -39,7 +45,9 @@ struct Subscription {
   std::string slot = {};      // It is empty unless the tables are followed.
   bool is_temporary = false;  // The slot ends with the connection.
   uint64_t incarnation = 0;
-  bool skips_missing = false;  // See SourceBinding::skip_missing.
+  bool skips_missing = false;         // See SourceBinding::skip_missing.
+  size_t most_line_bytes = SIZE_MAX;  // A longer line would stop the job.
+  const Rules* rules = &current_rules();
 
   // All inputs agree in these.
   bool has_events() const { return inputs.at(0).table.capture.has_events; }
@@ -53,7 +61,8 @@ struct SlotState {
   Lsn confirmed = 0;     // Zero while the slot is being created.
   Lsn log_end = 0;
   uint64_t held_bytes = 0;
-  bool is_active = false;  // A session uses it.
+  bool is_active = false;             // A session uses it.
+  std::string awaited_standbys = {};  // The slots of the standbys that keep the server from sending more.
 };
 
 struct PublicationState {
@@ -63,6 +72,18 @@ struct PublicationState {
   std::vector<TableName> tables = {};  // Those that it names, if it is the job's own.
 };
 
+// All transactions with lower ids have ended before this place in the log. Zeros stand for none.
+struct Horizon {
+  uint32_t transaction = 0;
+  Lsn lsn = 0;
+};
+
+// What a server shows if pg_upgrade has created the slot.
+struct UpgradeTrace {
+  uint32_t first_transaction = 0;   // The old server has used only lower ids.
+  bool has_later_commands = false;  // Publications, partitions, schemas or enums have changed since the upgrade.
+};
+
 struct Inspection {
   SlotState slot = {};
   PublicationState publication = {};
@@ -70,6 +91,9 @@ struct Inspection {
   int64_t server_start = 0;             // When the server was last started, in microseconds.
   uint64_t time = 0;                    // Its clock, like ChangePlace::time.
   bool is_standby = false;
+  bool has_unchecked_text = false;  // The database is in SQL_ASCII, so a text may have any bytes.
+  Horizon horizon = {};
+  std::optional<UpgradeTrace> upgrade = {};  // Only the first inspection of a connection looks for it.
 };
 
 // A read-only transaction on a connection of its own.
@@ -103,6 +127,8 @@ class Upstream {
   // With `creates_slot`, it is the snapshot of the subscription's slot, which replaces one that is lost. The result
   // must not outlive this object.
   virtual StatusOr<std::unique_ptr<Snapshot>> snapshot(bool creates_slot) = 0;
+  // Returns a place in the log at which these tables have no rows, not even uncommitted ones, or else zero.
+  virtual StatusOr<Lsn> place_without_rows(std::span<const TableState> /*tables*/) { return 0; }
   // Completes columns that have only `type` and `modifier`. A type that no longer exists is taken for text.
   virtual Status describe_types(std::span<SourceColumn> columns) = 0;
   // Begins to send the transactions that commit at or after `from`. The server silently starts at the slot's confirmed
