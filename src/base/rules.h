@@ -259,5 +259,7 @@ struct Rules {
   bool keeps_values_in_events = true;
   // A column that is null in all rows is added to a followed table without copying that again.
   bool adds_null_columns = true;
+  // A copy from PostgreSQL to PostgreSQL gets the built-in types and the stored generated columns of its source.
+  bool copies_tables_exactly = true;
 };
 }  // namespace rs

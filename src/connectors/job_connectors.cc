@@ -9,6 +9,7 @@
 #include "connectors/external/source_ends.h"
 #include "connectors/file/sink_task.h"
 #include "connectors/joined_source.h"
+#include "connectors/postgres/source/planned_settings.h"
 #include "connectors/registry.h"
 #include "connectors/stream/keyed_sink.h"
 #include "connectors/table/table.h"
@@ -160,8 +161,14 @@ ExternalSinkContext JobConnectors::external_context(TaskId task, Incarnation sel
   context.note = [events = cluster_.events, task](const std::string& text) {
     if (events != nullptr) events->task_noted(task, text);
   };
-  for (size_t input = 0; input < graph_.inputs(); ++input)
-    context.follows_tables |= graph_.source_of(input).connector == "postgres" && graph_.source_of(input).endless;
+  bool stays_in_postgres = spec.connector == "postgres";
+  for (size_t input = 0; input < graph_.inputs(); ++input) {
+    const SourceBinding& source = graph_.source_of(input);
+    context.follows_tables |= source.connector == "postgres" && source.endless;
+    stays_in_postgres &= source.connector == "postgres";
+  }
+  if (stays_in_postgres)
+    context.end.settings[postgres::kOnlySources] = graph_.inputs() == 1 ? graph_.source.config : "";
   return context;
 }
 

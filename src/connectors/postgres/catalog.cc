@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/postgres/advice.h"
+#include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/row_reader.h"
 #include "connectors/postgres/statements.h"
 #include "format/data_type.h"
@@ -29,7 +30,8 @@ constexpr const char* kDescribeTable = R"(SELECT c.relkind IN ('r', 'p'), c.relk
   has_any_column_privilege(c.oid, 'INSERT'),
   has_any_column_privilege(c.oid, 'UPDATE') AND has_any_column_privilege(c.oid, 'SELECT'),
   row_security_active(c.oid),
-  EXISTS (SELECT FROM pg_trigger WHERE tgrelid = ANY (tree.oids) AND NOT tgisinternal),
+  EXISTS (SELECT FROM pg_trigger WHERE tgrelid = ANY (tree.oids) AND NOT tgisinternal
+          AND (tgenabled <> 'O' OR current_setting('session_replication_role') <> 'replica')),
   EXISTS (SELECT FROM pg_index WHERE indrelid = ANY (tree.oids) AND (indisunique OR indisexclusion)
           GROUP BY indrelid HAVING count(*) > 1)
     OR EXISTS (SELECT FROM pg_constraint WHERE conrelid = ANY (tree.oids) AND confrelid = ANY (tree.oids)),
@@ -104,6 +106,10 @@ constexpr const char* kListUniqueIndexes = R"(SELECT i.indexrelid, a.attname,
   WHERE i.indrelid = to_regclass($1) AND i.indisunique AND i.indisvalid AND i.indimmediate
   AND i.indpred IS NULL AND i.indexprs IS NULL)";
 
+// The places and the decimal point of money. A currency without places shows no point, and reads a full stop.
+constexpr const char* kDescribeMoney = R"(SELECT scale(0::money::numeric),
+  coalesce(substring(1.5::numeric::money::text FROM '1([^0-9])5'), '.'))";
+
 Conversion conversion_for(const std::string& type, const std::string& category) {
   if (type == "json" || type == "jsonb") return Conversion::kJson;
   if (type == "date") return Conversion::kDate;
@@ -135,6 +141,14 @@ TableColumn column_from(const std::vector<std::string>& facts) {
   column.has_exotic_type =
       column.conversion == Conversion::kNone ? category != "S" && type != "uuid" : type.starts_with("reg");
   return column;
+}
+
+Status describe_money(SqlSession* session, TableColumn* column) {
+  RS_ASSIGN_OR_RETURN(rows, session->query(kDescribeMoney, {}, 2));
+  if (rows.size() != 1 || !absl::SimpleAtoi(rows[0][0], &column->money_places) || rows[0][1].size() != 1)
+    return session->unexpected_response();
+  column->decimal_point = rows[0][1][0];
+  return Ok();
 }
 
 // Without a policy for a command, the server would reject every row, although none of them is at fault.
@@ -194,6 +208,17 @@ void apply_declared_types(const Target& target, Table* table) {
   }
 }
 
+void apply_source_types(const Target& target, Table* table) {
+  for (TableColumn& column : table->columns) column.gets_valid_text = target.gets_valid_text;
+  if (!target.source.is_copied_exactly) return;
+  for (const SourceColumn& source : target.source.columns) {
+    const std::optional<uint32_t> found = find_column(table->columns, source.name, !target.creates_table);
+    if (!found) continue;
+    table->columns[*found].source_type = source.value_type();
+    table->columns[*found].gets_json_texts = has_json_texts(target.source) && source.base_type == kJsonOid;
+  }
+}
+
 // Finds the mismatches for which the table would reject every row.
 Status check_planned_columns(const Target& target, const Table& table) {
   std::set<uint32_t> used;
@@ -250,6 +275,7 @@ StatusOr<std::optional<Table>> read_table(SqlSession* session, const TableName& 
   for (const auto& row : rows) {
     if (!is_valid_name(row[kName])) return session->unexpected_response();
     table.columns.push_back(column_from(row));
+    if (row[kValueType] == "money") RS_RETURN_IF_ERROR(describe_money(session, &table.columns.back()));
     table.checks_rows |= table.columns.back().is_generated;
   }
   return table;
@@ -258,6 +284,7 @@ StatusOr<std::optional<Table>> read_table(SqlSession* session, const TableName& 
 StatusOr<TableMapping> match_table(SqlSession* session, const Target& target, Table table) {
   RS_RETURN_IF_ERROR(check_planned_columns(target, table));
   apply_declared_types(target, &table);
+  apply_source_types(target, &table);
   TableMapping mapping{.table = std::move(table),
                        .is_own = target.creates_table,
                        .fills_columns = target.shape.open,

@@ -7,6 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/postgres/advice.h"
@@ -83,38 +84,6 @@ unsigned kind_of_inferred(const DataType& type) {
   if (type.kind == DataType::Kind::kDate) return kSeenDate;
   if (type.is_timestamp()) return kSeenTime;
   return type.is_nested() || type.kind == DataType::Kind::kJson ? kSeenJson : kSeenText;
-}
-
-// The inner lists of a list may differ in length, which the dimensions of an array cannot.
-std::string final_sql_type(const DataType& type) {
-  using Kind = DataType::Kind;
-  if (type.kind == Kind::kDecimal && !type.is_numeric())
-    return absl::StrCat("numeric(", type.precision, ",", type.scale, ")");
-  if (type.kind == Kind::kList && type.children.at(0).is_final() && !type.children[0].is_nested())
-    return final_sql_type(type.children[0]) + "[]";
-  if (type.is_timestamp()) return type.has_zone() ? "timestamptz" : "timestamp";
-  if (type.is_time_of_day()) return type.has_zone() ? "timetz" : "time";
-  if (type.is_interval()) return "interval";
-  constexpr std::pair<Kind, const char*> kNames[] = {{Kind::kBoolean, "boolean"},
-                                                     {Kind::kInt8, "smallint"},
-                                                     {Kind::kInt16, "smallint"},
-                                                     {Kind::kInt32, "integer"},
-                                                     {Kind::kInt64, "bigint"},
-                                                     {Kind::kUint8, "smallint"},
-                                                     {Kind::kUint16, "integer"},
-                                                     {Kind::kUint32, "bigint"},
-                                                     {Kind::kUint64, "numeric(20,0)"},
-                                                     {Kind::kInt128, "numeric"},
-                                                     {Kind::kDecimal, "numeric"},
-                                                     {Kind::kFloat, "real"},
-                                                     {Kind::kText, "text"},
-                                                     {Kind::kDouble, "double precision"},
-                                                     {Kind::kBlob, "bytea"},
-                                                     {Kind::kUuid, "uuid"},
-                                                     {Kind::kDate, "date"}};
-  for (const auto& [kind, name] : kNames)
-    if (kind == type.kind) return name;
-  return "jsonb";
 }
 
 // Without Rules::has_final_types, a source's numbers get wide types, and its nested values are JSON. The sample decides
@@ -210,6 +179,44 @@ void add_sample(std::string_view sample, bool has_signs, NewColumns* columns) {
   }
 }
 }  // namespace
+
+// The inner lists of a list may differ in length, which the dimensions of an array cannot.
+std::string final_sql_type(const DataType& type) {
+  using Kind = DataType::Kind;
+  if (type.kind == Kind::kDecimal && !type.is_numeric())
+    return absl::StrCat("numeric(", type.precision, ",", type.scale, ")");
+  if (type.kind == Kind::kList && type.children.at(0).is_final() && !type.children[0].is_nested())
+    return final_sql_type(type.children[0]) + "[]";
+  if (type.is_timestamp()) return type.has_zone() ? "timestamptz" : "timestamp";
+  if (type.is_time_of_day()) return type.has_zone() ? "timetz" : "time";
+  if (type.is_interval()) return "interval";
+  constexpr std::pair<Kind, const char*> kNames[] = {{Kind::kBoolean, "boolean"},
+                                                     {Kind::kInt8, "smallint"},
+                                                     {Kind::kInt16, "smallint"},
+                                                     {Kind::kInt32, "integer"},
+                                                     {Kind::kInt64, "bigint"},
+                                                     {Kind::kUint8, "smallint"},
+                                                     {Kind::kUint16, "integer"},
+                                                     {Kind::kUint32, "bigint"},
+                                                     {Kind::kUint64, "numeric(20,0)"},
+                                                     {Kind::kInt128, "numeric"},
+                                                     {Kind::kDecimal, "numeric"},
+                                                     {Kind::kFloat, "real"},
+                                                     {Kind::kText, "text"},
+                                                     {Kind::kDouble, "double precision"},
+                                                     {Kind::kBlob, "bytea"},
+                                                     {Kind::kUuid, "uuid"},
+                                                     {Kind::kDate, "date"}};
+  for (const auto& [kind, name] : kNames)
+    if (kind == type.kind) return name;
+  return "jsonb";
+}
+
+// The server spells some types differently.
+bool has_type(const TableColumn& existing, const std::string& type) {
+  return existing.type == type ||
+         absl::StrReplaceAll(existing.type, {{" with time zone", "tz"}, {" without time zone", ""}}) == type;
+}
 
 Status no_room_for_column(std::string_view name) { return no_column_error(ErrorId::kRowRejected, name); }
 

@@ -18,5 +18,8 @@ StatusOr<TableColumns> missing_columns(const TableColumns& existing, const Table
 // True if the shape names all columns and has a type for each, so that a table needs no rows to be created.
 bool has_all_types(const TableShape& shape);
 
+std::string final_sql_type(const DataType& type);  // That of a new column for values of this type.
+bool has_type(const TableColumn& existing, const std::string& type);
+
 Status no_room_for_column(std::string_view name);  // The kRowRejected for a member that has been left out.
 }  // namespace rs::postgres

@@ -9,6 +9,7 @@
 
 #include "base/status.h"
 #include "connectors/external/connection.h"
+#include "connectors/postgres/source/source_table.h"
 #include "connectors/postgres/table.h"
 #include "connectors/table_shape.h"
 
@@ -18,6 +19,8 @@ struct Placement {
   std::string schema;          // Of the table, and of the progress table.
   bool creates_table = false;  // The table was missing, so the job creates it and may add columns to it.
 };
+
+enum class Triggers : uint8_t { kUnspecified, kFire, kReplica };  // The setting triggers=.
 
 struct Target {
   Url url;
@@ -31,6 +34,9 @@ struct Target {
   bool follows_source = false;      // See ExternalSinkContext::follows_tables.
   bool counts_copies = false;       // The rows have signs but no key, so a deletion removes one row with equal values.
   std::string job = {};             // Its UUID.
+  Triggers triggers = Triggers::kUnspecified;
+  bool gets_valid_text = false;  // All inputs of the job are in PostgreSQL, so U+FFFD stands for no invalid byte.
+  SourceTable source = {};       // It has no columns unless it is the job's only input.
   // The writer's transactions also write these tables. They have the places from 0, and this one has the last.
   std::vector<Target> other_tables = {};
 };

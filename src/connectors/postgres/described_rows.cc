@@ -27,10 +27,12 @@ struct DescribedTable {
   TableName name = {};
   std::vector<DescribedColumn> columns = {};
   std::vector<uint32_t> key = {};
+  bool is_copied_exactly = false;
 };
 template <class Fields>
 void fields_of(DescribedTable& table, Fields& f) {
   f(table.database, table.name.schema, table.name.name, table.columns, table.key);
+  f.tail(table, &DescribedTable::is_copied_exactly);
 }
 
 SourceColumn as_the_job_sees_it(SourceColumn column) {
@@ -46,11 +48,24 @@ SourceColumn as_the_job_sees_it(SourceColumn column) {
 }
 }  // namespace
 
+SourceColumn as_a_copy_has_it(const SourceColumn& column) {
+  const bool is_built_in = column.value_type() < kFirstOwnOid;
+  const uint32_t type = is_built_in ? column.value_type() : kFirstOwnOid;
+  const bool is_array = column.element_type != 0;
+  return {.name = column.name,
+          .base_type = is_array ? 0 : type,
+          .modifier = is_built_in ? column.modifier : -1,
+          .element_type = is_array ? type : 0};
+}
+
 std::string table_member(const SourceTable& table, bool is_exact) {
-  DescribedTable described{.name = {"", table.name.name}, .key = table.key};
+  DescribedTable described{
+      .name = {"", table.name.name}, .key = table.key, .is_copied_exactly = table.is_copied_exactly};
   if (is_exact) described = {table.database, table.name, {}, table.key};
   for (const SourceColumn& column : table.columns)
-    described.columns.push_back({is_exact ? column : as_the_job_sees_it(column)});
+    described.columns.push_back({is_exact                  ? column
+                                 : table.is_copied_exactly ? as_a_copy_has_it(column)
+                                                           : as_the_job_sees_it(column)});
   return absl::StrCat("\"", kTableMember, "\":\"", absl::WebSafeBase64Escape(write_fields(std::move(described))), "\"");
 }
 
@@ -79,6 +94,7 @@ std::optional<SourceTable> decode_description(std::string_view description) {
   if (!absl::WebSafeBase64Unescape({description.data(), description.size()}, &bytes) || !read_fields(bytes, &described))
     return std::nullopt;
   SourceTable table{.database = described.database, .name = described.name, .key = described.key, .has_types = true};
+  table.is_copied_exactly = described.is_copied_exactly;
   for (DescribedColumn& each : described.columns) table.columns.push_back(std::move(each.column));
   return has_valid_columns(table) ? std::optional(std::move(table)) : std::nullopt;
 }

@@ -11,13 +11,19 @@
 namespace rs::postgres {
 constexpr char kTableMember[] = "#table";
 
-// Returns the member with its name. Unless `is_exact`, it changes only if the job's type of a column does.
+// Returns the member with its name. Unless `is_exact`, it changes only if the job's type of a column does, or that of
+// its exact copy.
 std::string table_member(const SourceTable& table, bool is_exact = false);
 // Any new edition makes all rows of the table differ from those that the job has. The first adds nothing to the member.
 std::string in_edition(std::string member, uint32_t edition);
 // Returns the member of a mark that only announces columns which are null in all rows. No rows need to follow it.
 std::string as_extension(std::string member);
 inline bool is_extension(std::string_view description) { return description.ends_with(".+"); }
+SourceColumn as_a_copy_has_it(const SourceColumn& column);  // It has only its name, and its type if that is built in.
+// True if the rows of the input hold each value of the type json as a string, which keeps its line breaks.
+inline bool has_json_texts(const SourceTable& input) {
+  return input.is_copied_exactly && input.capture.rows_for == RowsFor::kTables;
+}
 // Returns the value of the member, or an empty text if the JSON object does not begin with it.
 std::string_view description_in(std::string_view row);
 std::string_view members_after_description(std::string_view row);  // They end with the closing brace.

@@ -5,33 +5,32 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "base/error.h"
 #include "connectors/postgres/catalog.h"
 #include "connectors/postgres/column_types.h"
+#include "connectors/postgres/copied_types.h"
 #include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/statements.h"
+#include "connectors/postgres/triggers.h"
 #include "format/text/scan.h"
 
 namespace rs::postgres {
 namespace {
-// A table with this comment was created by such a writer. The UUID of the job that keeps it follows.
+// A table with one of these comments was created by such a writer. The UUID of the job that keeps it follows. With the
+// first, which earlier releases wrote, its columns keep the job's types under all later jobs.
 constexpr const char* kCopyComment = "RainStorm: a copy of a followed table, kept by the job ";
+constexpr const char* kExactCopyComment = "RainStorm: an exact copy of a followed table, kept by the job ";
 
 constexpr const char* kPrimaryKey = R"(SELECT conname, attname FROM pg_constraint
 JOIN pg_attribute ON attrelid = conrelid AND attnum = ANY (conkey) WHERE conrelid = to_regclass($1) AND contype = 'p')";
 
 constexpr const char* kCascadingKey = R"(SELECT conname, conrelid::regclass FROM pg_constraint
-WHERE confrelid = to_regclass($1) AND conrelid <> confrelid AND confdeltype NOT IN ('a', 'r'))";
+WHERE confrelid = to_regclass($1) AND conrelid <> confrelid AND confdeltype NOT IN ('a', 'r')
+AND current_setting('session_replication_role') <> 'replica')";
 
 StatusOr<SourceTable> described_table(std::string_view description) {
   if (std::optional<SourceTable> table = decode_description(description)) return *std::move(table);
   return make_error(ErrorId::kRowRejected, "a row does not say to which table it belongs");
-}
-
-// The server spells some types differently from column_types.h.
-bool has_type(const TableColumn& existing, const std::string& type) {
-  return absl::StrReplaceAll(existing.type, {{" with time zone", "tz"}, {" without time zone", ""}}) == type;
 }
 }  // namespace
 
@@ -103,6 +102,8 @@ StatusOr<Target> DescribedWriter::target_of(const SourceTable& source) const {
   target.shape = shape_of_table(source);
   target.creates_table = false;
   target.follows_source = true;
+  target.source = source;
+  target.source.capture.rows_for = RowsFor::kTables;
   target.counts_copies = source.key.empty();
   if (is_valid_name(target.table.name) && target.table.name != kProgressTable) return target;
   return unfit_table(target.table, "has a name that is reserved, or longer than 63 bytes",
@@ -127,28 +128,38 @@ Status DescribedWriter::prepare(std::string_view description) {
   const std::vector<std::string>& key = target.shape.key;
   std::erase_if(writers_, [&name](const auto& writer) { return writer.second->table() == name; });
   dropped_.erase(name);
-  RS_ASSIGN_OR_RETURN(columns, missing_columns({}, target.shape, ""));
   RS_ASSIGN_OR_RETURN(existing, read_table(&session_, name, true));
-  const std::string comment = kCopyComment + pattern_.job;
+  RS_ASSIGN_OR_RETURN(comment, comment_of(name));
   if (existing) {
-    RS_ASSIGN_OR_RETURN(found,
-                        session_.query("SELECT obj_description(to_regclass($1), 'pg_class')", {quote_table(name)}, 1));
-    if (found.size() != 1) return session_.unexpected_response();
-    if (found[0][0] != comment && !pattern_.deletes_stale_rows) return Ok();
-    RS_ASSIGN_OR_RETURN(cascading, session_.query(kCascadingKey, {quote_table(name)}, 2));
-    if (!cascading.empty())
-      return unfit_table(name,
-                         "cannot be filled again, because a foreign key would change the rows of " + cascading[0][1],
-                         absl::StrCat("run ALTER TABLE ", cascading[0][1], " DROP CONSTRAINT ",
-                                      quote_name(cascading[0][0]), "; then resume the job"));
-    RS_RETURN_IF_ERROR(session_.run("DELETE FROM " + quote_table(name)));
-    if (!found[0][0].starts_with(kCopyComment)) return Ok();
-    RS_RETURN_IF_ERROR(reshape(*existing, columns, key));
-  } else {
-    RS_RETURN_IF_ERROR(session_.create(create_table(name, columns, key, false)));
+    RS_RETURN_IF_ERROR(warn_of_triggers(&session_, target, &notes_));
+    const bool is_copy = comment.starts_with(kCopyComment) || comment.starts_with(kExactCopyComment);
+    if ((!is_copy || !comment.ends_with(pattern_.job)) && !pattern_.deletes_stale_rows) return Ok();
+    RS_RETURN_IF_ERROR(empty_table(name));
+    if (!is_copy) return Ok();
   }
+  const bool is_exact = source.is_copied_exactly && !comment.starts_with(kCopyComment);
+  RS_ASSIGN_OR_RETURN(columns, missing_columns({}, target.shape, ""));
+  if (is_exact) RS_RETURN_IF_ERROR(take_source_types(&session_, target, &columns, &notes_));
+  RS_RETURN_IF_ERROR(existing ? reshape(*existing, columns, key)
+                              : session_.create(create_table(name, columns, key, false)));
   if (key.empty()) RS_RETURN_IF_ERROR(session_.run(identify_by_whole_rows(name)));
-  return session_.run(absl::StrCat("COMMENT ON TABLE ", quote_table(name), " IS '", comment, "'"));
+  return session_.run(absl::StrCat("COMMENT ON TABLE ", quote_table(name), " IS '",
+                                   is_exact ? kExactCopyComment : kCopyComment, pattern_.job, "'"));
+}
+
+StatusOr<std::string> DescribedWriter::comment_of(const TableName& table) {
+  RS_ASSIGN_OR_RETURN(found,
+                      session_.query("SELECT obj_description(to_regclass($1), 'pg_class')", {quote_table(table)}, 1));
+  if (found.size() != 1) return session_.unexpected_response();
+  return found[0][0];
+}
+
+Status DescribedWriter::empty_table(const TableName& table) {
+  RS_ASSIGN_OR_RETURN(cascading, session_.query(kCascadingKey, {quote_table(table)}, 2));
+  if (cascading.empty()) return session_.run("DELETE FROM " + quote_table(table));
+  return unfit_table(table, "cannot be filled again, because a foreign key would change the rows of " + cascading[0][1],
+                     absl::StrCat("run ALTER TABLE ", cascading[0][1], " DROP CONSTRAINT ", quote_name(cascading[0][0]),
+                                  "; then resume the job; or start over with triggers=replica after the sink"));
 }
 
 Status DescribedWriter::reshape(const Table& existing, const TableColumns& wanted,

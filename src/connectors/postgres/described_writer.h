@@ -29,6 +29,8 @@ class DescribedWriter {
   StatusOr<Target> target_of(const SourceTable& source) const;
   StatusOr<TableWriter*> writer_of(std::string_view description);
   Status prepare(std::string_view description);
+  StatusOr<std::string> comment_of(const TableName& table);
+  Status empty_table(const TableName& table);
   Status reshape(const Table& existing, const TableColumns& wanted, const std::vector<std::string>& key);
 
   SqlSession& session_;

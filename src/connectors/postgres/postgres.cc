@@ -33,6 +33,12 @@ constexpr Setting kSettings[] = {
        return make_error(ErrorId::kBadValue, "values=" + std::string(value) + ": invalid value",
                          {{"next", "use values=exact, or omit it to let the server convert values"}});
      }},
+    {"triggers", "replica", "bypass triggers and foreign keys; `fire` accepts them",
+     [](std::string_view value) {
+       if (value == "replica" || value == "fire") return Ok();
+       return make_error(ErrorId::kBadValue, "triggers=" + std::string(value) + ": invalid value",
+                         {{"next", "use triggers=replica to bypass them as replication does, or triggers=fire"}});
+     }},
 };
 
 Status check_url(std::string_view rest) {
@@ -44,8 +50,15 @@ StatusOr<Target> typed_target(const ExternalEnd& end, const ExternalAccess& acce
   RS_CHECK(access.libraries.postgres != nullptr, "the build has the library");
   RS_ASSIGN_OR_RETURN(path, parse_table_path(end.url.path));
   RS_ASSIGN_OR_RETURN(shape, decode_table_shape(table_shape));
-  return Target{end.url, access.connections, std::move(path.database),       std::move(path.table),
-                false,   std::move(shape),   end.settings.contains("values")};
+  Target target{.url = end.url,
+                .connections = access.connections,
+                .database = std::move(path.database),
+                .table = std::move(path.table),
+                .shape = std::move(shape),
+                .keeps_values = end.settings.contains("values")};
+  if (end.settings.contains("triggers"))
+    target.triggers = end.settings.at("triggers") == "replica" ? Triggers::kReplica : Triggers::kFire;
+  return target;
 }
 
 StatusOr<Target> placed_target(const ExternalEnd& end, const ExternalAccess& access, std::string_view table_shape) {
@@ -58,14 +71,25 @@ StatusOr<Target> placed_target(const ExternalEnd& end, const ExternalAccess& acc
   return target;
 }
 
+void describe_inputs(const ExternalSinkContext& context, Target* target) {
+  target->follows_source = context.follows_tables;
+  const auto source = context.end.settings.find(kOnlySources);
+  if (source == context.end.settings.end()) return;
+  target->gets_valid_text = true;
+  target->source =
+      decode_source_table(decode_end(source->second).value_or(ExternalEnd()).config).value_or(SourceTable());
+  // An update may have added a sink for other rows.
+  target->source.is_copied_exactly &= target->shape.open;
+}
+
 StatusOr<std::unique_ptr<Database>> open_database(const ExternalSinkContext& context) {
   RS_ASSIGN_OR_RETURN(target, placed_target(context.end, context.access, context.content.table_shape));
   for (const auto& [end, content] : context.other_tables) {
     RS_ASSIGN_OR_RETURN(other, placed_target(end, context.access, content.table_shape));
-    other.follows_source = context.follows_tables;
+    describe_inputs(context, &other);
     target.other_tables.push_back(std::move(other));
   }
-  target.follows_source = context.follows_tables;
+  describe_inputs(context, &target);
   return context.access.libraries.postgres->open(target);
 }
 

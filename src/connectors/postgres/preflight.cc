@@ -11,6 +11,7 @@
 #include "connectors/postgres/column_types.h"
 #include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/statements.h"
+#include "connectors/postgres/triggers.h"
 
 namespace rs::postgres {
 namespace {
@@ -107,6 +108,7 @@ StatusOr<Placement> run_preflight(SqlSession* session, Target* target, bool only
   RS_RETURN_IF_ERROR(session->begin("rainstorm", true));
   RS_ASSIGN_OR_RETURN(schema, find_schema(session, target->table));
   target->table.schema = schema;
+  RS_RETURN_IF_ERROR(ReplicationRole().choose(session, target->table, target->triggers));
   RS_ASSIGN_OR_RETURN(table, read_table(session, target->table, upserts));
   const bool is_described = takes_described_rows(target->shape);  // The columns are known only with the first rows.
   RS_RETURN_IF_ERROR(check_server(session, upserts || (table && table->has_row_security)));

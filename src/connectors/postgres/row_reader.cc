@@ -103,7 +103,9 @@ const RowReader::Member& RowReader::member_at(size_t position, const JsonSpan& k
     member.key = key.in(line_);
     member.name = json_string_content(key, line_);
     member.column = find_column(columns(), member.name, !mapping_.is_own).value_or(kNoColumn);
-    member.is_ignored = member.column == kNoColumn && std::ranges::count(mapping_.ignored, member.name) > 0;
+    member.is_ignored = (member.column == kNoColumn || columns()[member.column].is_generated) &&
+                        std::ranges::contains(mapping_.ignored, member.name);
+    if (member.is_ignored) member.column = kNoColumn;
     member.can_widen =
         mapping_.widens_columns && member.column != kNoColumn && can_widen(columns()[member.column].type);
   }

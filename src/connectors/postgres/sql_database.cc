@@ -97,9 +97,11 @@ StatusOr<bool> SqlDatabase::begin(uint64_t appends, const Progress& next) {
                                         {session_.writer, absl::StrCat(next.incarnation), absl::StrCat(appends),
                                          absl::StrCat(next.appends), absl::BytesToHexString(next.token)}));
   sql_.begin_rows();
+  role_ = {};
   for (TableWriter& writer : writers_) writer.begin(appends > 0);
   if (described_) {
     described_->begin();
+    RS_RETURN_IF_ERROR(role_.choose(&sql_, target_.table, target_.triggers));
     RS_RETURN_IF_ERROR(sql_.run("SET CONSTRAINTS ALL DEFERRED"));  // An epoch writes its tables in any order.
   }
   writes_rows_ = true;
@@ -110,7 +112,7 @@ Status SqlDatabase::turn_to(size_t table) {
   if (table != place_) RS_RETURN_IF_ERROR(writers_[place_].end_statement());
   place_ = table;
   current_.table = writers_.at(table).table();
-  return Ok();
+  return role_.choose(&sql_, current_.table, writers_[table].triggers());
 }
 
 StatusOr<bool> SqlDatabase::note_creation(const TableName& table) {
@@ -134,6 +136,11 @@ Status SqlDatabase::commit() {
     RS_RETURN_IF_ERROR(writers_[table].finish());
   }
   return sql_.run("COMMIT");
+}
+
+std::vector<std::string> SqlDatabase::take_notes() {
+  std::erase_if(notes_, [this](const std::string& note) { return !taken_notes_.insert(note).second; });
+  return std::exchange(notes_, {});
 }
 
 void SqlDatabase::disconnect() {

@@ -3,6 +3,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "connectors/postgres/described_writer.h"
 #include "connectors/postgres/sql_session.h"
 #include "connectors/postgres/table_writer.h"
+#include "connectors/postgres/triggers.h"
 
 namespace rs::postgres {
 // The application_name of a session during its transactions. Names of one writer differ only in their last 16 bytes,
@@ -30,7 +32,7 @@ class SqlDatabase final : public Database {
   Status write(size_t table, std::string_view lines, WriteMode mode) override;
   Status commit() override;
   void disconnect() override;
-  std::vector<std::string> take_notes() override { return std::exchange(notes_, {}); }
+  std::vector<std::string> take_notes() override;
 
  private:
   Status turn_to(size_t table);
@@ -40,7 +42,9 @@ class SqlDatabase final : public Database {
   Target current_;  // That of the session, whose errors name the table that is being written.
   SqlSession sql_;
   Session session_;
+  ReplicationRole role_;  // Of the open transaction.
   std::vector<std::string> notes_;
+  std::set<std::string> taken_notes_;         // A transaction that is repeated makes the same notes again.
   std::optional<DescribedWriter> described_;  // If it is set, there are no other writers.
   std::deque<TableWriter> writers_;           // By place.
   size_t place_ = 0;                          // Only this writer may have an unfinished statement.

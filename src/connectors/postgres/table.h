@@ -37,7 +37,12 @@ struct TableColumn {
   bool is_bytea = false;                             // It holds bytea, or arrays of that.
   bool gets_declared_times = false;                  // A binary source has declared its values as dates or times.
   DataType::Kind final_kind = DataType::Kind::kAny;  // Of the job's values or their elements, if their type is final.
-  int most_places = -1;  // Unless it is negative, the column would round a value with more digits after the point.
+  int most_places = -1;       // Unless it is negative, the column would round a value with more digits after the point.
+  char decimal_point = '\0';  // Of money, as the server's lc_monetary has it. It is zero for other types.
+  uint32_t money_places = 0;  // The digits that follow it.
+  uint32_t source_type = 0;   // In an exact copy, the OID of the type of its source's values.
+  bool gets_json_texts = false;  // See has_json_texts().
+  bool gets_valid_text = false;  // See Target.
 };
 using TableColumns = std::vector<TableColumn>;
 

@@ -11,9 +11,11 @@
 #include "connectors/postgres/batch_writer.h"
 #include "connectors/postgres/catalog.h"
 #include "connectors/postgres/column_types.h"
+#include "connectors/postgres/copied_types.h"
 #include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/source/row_lines.h"
 #include "connectors/postgres/statements.h"
+#include "connectors/postgres/triggers.h"
 
 namespace rs::postgres {
 namespace {
@@ -122,7 +124,13 @@ bool TableWriter::take_description(std::string_view row) {
   description_ = description;
   described_.clear();
   DataType all = parse_schema(target_.shape.schema).value_or(DataType{DataType::Kind::kStruct});
-  for (const DataType& column : row_type_of(decode_description(description).value_or(SourceTable())).children) {
+  const SourceTable table = decode_description(description).value_or(SourceTable());
+  for (const SourceColumn& column : table.columns) {
+    std::vector<SourceColumn>& columns = target_.source.columns;
+    const auto known = std::ranges::find(columns, column.name, &SourceColumn::name);
+    (known != columns.end() ? *known : columns.emplace_back()) = column;
+  }
+  for (const DataType& column : row_type_of(table).children) {
     const auto known = std::ranges::find(all.children, column.name, &DataType::name);
     (known != all.children.end() ? *known : all.children.emplace_back()) = column;
     described_.push_back(column.name);
@@ -144,23 +152,40 @@ Status TableWriter::widen_column() {
   return session_.run("ALTER TABLE " + quote_table(target_.table) + change);
 }
 
-// A table that the job has not created also follows its source, if the user may alter it.
+Status TableWriter::retype_described_columns(Table* table) {
+  RS_ASSIGN_OR_RETURN(outgrown, outgrown_columns(&session_, target_, *table, described_, &notes_));
+  for (const TableColumn& column : outgrown)
+    RS_RETURN_IF_ERROR(session_.run(absl::StrCat("ALTER TABLE ", quote_table(table->name), " ALTER ",
+                                                 quote_name(column.name), " TYPE ", column.type)));
+  return outgrown.empty() ? Ok() : read_again(table);
+}
+
+Status TableWriter::read_again(Table* table) {
+  RS_ASSIGN_OR_RETURN(altered, read_table(&session_, target_.table, !target_.shape.key.empty()));
+  if (!altered) return session_.unexpected_response();
+  *table = *std::move(altered);
+  return Ok();
+}
+
+// A table that the job has not created also follows its source, if the user may alter it. Generated columns count as
+// added, because earlier releases have made their copies without them.
 Status TableWriter::add_described_columns(Table* table) {
-  if (described_.empty()) return Ok();
+  const std::vector<std::string>& generated = target_.source.generated_columns;
+  if (described_.empty() && generated.empty()) return Ok();
   RS_ASSIGN_OR_RETURN(missing, missing_columns(table->columns, target_.shape, ""));
   std::erase_if(missing, [&](const TableColumn& column) {
-    return std::ranges::count(described_, column.name) == 0 || find_column(table->columns, column.name, true);
+    const bool is_added =
+        std::ranges::contains(described_, column.name) || std::ranges::contains(generated, column.name);
+    return !is_added || find_column(table->columns, column.name, true);
   });
   if (missing.empty()) return Ok();
   RS_ASSIGN_OR_RETURN(is_owner,
                       session_.query("SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = to_regclass($1)",
                                      {quote_table(table->name)}, 1));
   if (has_one_value(is_owner, "t")) {
+    RS_RETURN_IF_ERROR(take_source_types(&session_, target_, &missing, &notes_));
     RS_RETURN_IF_ERROR(session_.create(add_columns(table->name, missing)));
-    RS_ASSIGN_OR_RETURN(extended, read_table(&session_, table->name, !target_.shape.key.empty()));
-    if (!extended) return session_.unexpected_response();
-    *table = *std::move(extended);
-    return Ok();
+    return read_again(table);
   }
   for (const TableColumn& column : missing) {
     if (std::ranges::count(ignored_, column.name) > 0) continue;
@@ -218,12 +243,19 @@ Status TableWriter::send_deletions() {
 Status TableWriter::adapt_to(std::string_view lines) {
   RS_CHECK(copied_bytes_ == 0 && buffer_.empty(), "no statement is open");
   RS_ASSIGN_OR_RETURN(table, table_for(lines));
+  if (!has_checked_triggers_) RS_RETURN_IF_ERROR(warn_of_triggers(&session_, target_, &notes_));
+  has_checked_triggers_ = true;
   // Without a replica identity, a published table refuses updates. An index with nullable columns cannot be one.
   if (target_.creates_table && (!target_.shape.key.empty() || target_.shape.has_signs) && table.lacks_replica_identity)
     RS_RETURN_IF_ERROR(session_.run(identify_by_whole_rows(table.name)));
   RS_ASSIGN_OR_RETURN(mapping, match_table(&session_, target_, std::move(table)));
   mapping.ignored = ignored_;
   if (!description_.empty()) mapping.ignored.emplace_back(kTableMember);
+  for (const SourceColumn& column : target_.source.columns) {
+    const std::optional<uint32_t> found = find_column(mapping.table.columns, column.name, !mapping.is_own);
+    const bool is_computed = found && mapping.table.columns[*found].is_generated;
+    if (is_computed && target_.source.is_copied_exactly) mapping.ignored.push_back(column.name);
+  }
   mapping.widens_columns = target_.follows_source && target_.creates_table;
   forget_table();
   const bool can_copy = mapping.key.empty() && !mapping.table.has_row_security;
@@ -256,6 +288,7 @@ StatusOr<Table> TableWriter::table_for(std::string_view lines) {
     RS_RETURN_IF_ERROR(add_described_columns(&*existing));
     return *std::move(existing);
   }
+  if (existing) RS_RETURN_IF_ERROR(retype_described_columns(&*existing));
   // The sample is read only once a row has shown that it is needed.
   const bool is_sampled = !existing || reader_.has_value();
   RS_ASSIGN_OR_RETURN(missing, missing_columns(existing ? existing->columns : TableColumns(), target_.shape,
@@ -263,15 +296,16 @@ StatusOr<Table> TableWriter::table_for(std::string_view lines) {
   if (target_.follows_source)
     std::erase_if(missing, [](const TableColumn& column) { return column.name == kTableMember; });
   if (existing && missing.empty()) return *std::move(existing);
+  RS_RETURN_IF_ERROR(take_source_types(&session_, target_, &missing, &notes_));
   for (TableColumn& column : missing) column.type = chosen_types_.try_emplace(column.name, column.type).first->second;
   const bool allows_null_keys = session_.server_version() >= kFirstVersionWithNullKeys;
   RS_RETURN_IF_ERROR(
       session_.create(existing ? add_columns(name, missing) : create_table(name, missing, key, allows_null_keys)));
   if (!existing && (key.empty() ? target_.shape.has_signs : allows_null_keys))
     RS_RETURN_IF_ERROR(session_.run(identify_by_whole_rows(name)));
-  RS_ASSIGN_OR_RETURN(table, read_table(&session_, name, !key.empty()));
-  if (!table) return session_.unexpected_response();
-  return *std::move(table);
+  Table table;
+  RS_RETURN_IF_ERROR(read_again(&table));
+  return table;
 }
 
 Status TableWriter::send_buffer() {

@@ -26,6 +26,7 @@ class TableWriter {
   TableWriter(SqlSession* session, Target target, NoteCreation note_creation, std::vector<std::string>* notes)
       : session_(*session), target_(std::move(target)), note_creation_(std::move(note_creation)), notes_(*notes) {}
   const TableName& table() const { return target_.table; }
+  Triggers triggers() const { return target_.triggers; }
 
   // Starts a transaction's rows. With `has_commits`, the job has committed before, so a missing table is data loss.
   void begin(bool has_commits);
@@ -41,7 +42,9 @@ class TableWriter {
   Status write_lines(std::string_view lines);
   bool take_description(std::string_view row);
   Status widen_column();
+  Status retype_described_columns(Table* table);
   Status add_described_columns(Table* table);
+  Status read_again(Table* table);
   Status write_row();
   Status delete_row(std::string_view line);
   Status delete_only_row();
@@ -52,12 +55,12 @@ class TableWriter {
   Status send_deletions();
 
   SqlSession& session_;
-  Target target_;  // Its shape gains the columns that rows describe.
+  Target target_;  // Its shape and its source gain the columns that rows describe.
   const NoteCreation note_creation_;
   std::vector<std::string>& notes_;
   std::string description_;                       // The last one that a row has had (described_rows.h).
   std::vector<std::string> described_, ignored_;  // Its columns, and those of them that the table cannot get.
-  bool has_commits_ = false;
+  bool has_commits_ = false, has_checked_triggers_ = false;
   bool has_found_table_ = false;  // If the table vanishes after that, its owner may be about to put it back.
   // A column that is created again after a rollback gets the same type, so the table rejects the same rows.
   std::map<std::string, std::string> chosen_types_;

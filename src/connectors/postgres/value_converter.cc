@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/postgres/rejections.h"
+#include "connectors/postgres/source/source_table.h"
 #include "format/json/json_null.h"
 #include "format/json/text.h"
 #include "rows/value/convert.h"
@@ -34,6 +35,11 @@ std::string_view without_escaped_zeros(std::string_view json, std::string* scrat
     json.remove_prefix(at + (is_zero ? 6 : 2));
   }
   return scratch->append(json);
+}
+
+// The type json keeps its text as it is.
+bool keeps_escaped_zeros(const TableColumn& column) {
+  return column.source_type == kJsonOid && !column.base_type.starts_with("jsonb");
 }
 
 // A number such as 20260301 is not taken for a Unix time, and no year is invented.
@@ -145,7 +151,7 @@ void put_array_element(Field element, std::string* out) {
 Status ValueConverter::convert(const JsonSpan& value, std::string_view json, const TableColumn& column, Field* field) {
   misfit_ = {};
   const std::string_view text = value.in(json);
-  if (types_are_guessed_ && column.final_kind != DataType::Kind::kAny &&
+  if (types_are_guessed_ && column.final_kind != DataType::Kind::kAny && !keeps_escaped_zeros(column) &&
       without_escaped_zeros(text, &text_).size() != text.size())
     return rejected_value(text, column, "PostgreSQL cannot store the character U+0000",
                           "remove it in the job, or create the table yourself, which then gets U+FFFD in its place");
@@ -170,7 +176,7 @@ Status ValueConverter::convert_value(const JsonSpan& value, std::string_view jso
   *field = std::nullopt;
   if (value.kind <= SpanKind::kNull) return Ok();
   // A text that is not a JSON array may be a literal of PostgreSQL, such as {1,2}.
-  const std::string text(text_of(value, json));
+  const std::string text(keeps_escaped_zeros(column) && !is_string(value) ? value.in(json) : text_of(value, json));
   if (is_string(value) && (!scanner_.scan(text) || scanner_.whole().kind != SpanKind::kArray)) {
     *field = array_ = text;
     return Ok();
@@ -191,7 +197,9 @@ Status ValueConverter::convert_key(const JsonSpan& value, std::string_view json,
   const std::string_view text = text_of(value, json);
   const bool is_replaced = text.find(kReplacementCharacter) != std::string_view::npos ||
                            (!is_string(value) && text.find("\\ufffd") != std::string_view::npos);
-  if (is_replaced)
+  std::string scratch;
+  if (is_replaced &&
+      (!column.gets_valid_text || without_escaped_zeros(value.in(json), &scratch).size() != value.in(json).size()))
     return rejected_value(value.in(json), column, "a key may not contain invalid UTF-8, U+0000 or U+FFFD",
                           "convert the input to UTF-8, or remove these characters from the key");
   const bool is_guessed = types_are_guessed_ && column.final_kind != DataType::Kind::kDate;
@@ -208,6 +216,10 @@ Field ValueConverter::convert_scalar(const JsonSpan& value, std::string_view jso
       begins_with_json_null(json.substr(value.begin)))
     return "null";
   if (value.kind <= SpanKind::kNull) return std::nullopt;
+  if (column.gets_json_texts) {
+    const std::string_view text = text_of(value, json);
+    return keeps_escaped_zeros(column) ? text : without_escaped_zeros(text, &converted_);
+  }
   // Untyped input often has NaN for a missing number, so there it is null, as in all other JSON.
   if (column.final_kind == DataType::Kind::kAny && !is_string(value) && may_be_non_finite(value.in(json))) {
     if (value.kind == SpanKind::kNotFinite) return std::nullopt;
@@ -215,7 +227,7 @@ Field ValueConverter::convert_scalar(const JsonSpan& value, std::string_view jso
     put_strict_json(value.in(json), &converted_);
     return without_escaped_zeros(converted_, &text_);
   }
-  if (conversion == Conversion::kJson) return convert_json(value, json);
+  if (conversion == Conversion::kJson) return convert_json(value, json, column);
   const std::string_view text = text_of(value, json);
   if (types_are_guessed_ && column.most_places >= 0 && has_more_places(text, static_cast<size_t>(column.most_places)))
     misfit_ = {"the column would round it", "round it in the job, or create the table yourself with another type"};
@@ -233,6 +245,9 @@ Field ValueConverter::convert_scalar(const JsonSpan& value, std::string_view jso
     return converted_;
   }
   if (is_string(value) && rows::is_missing_text(text)) return std::nullopt;
+  const bool is_number = value.kind == SpanKind::kInteger || value.kind == SpanKind::kNumber;
+  if (column.decimal_point != '\0' && (is_number || column.source_type == kMoneyOid))
+    return convert_money(text, column);
   if (conversion == Conversion::kDuration && is_string(value)) {
     if (column.final_kind == DataType::Kind::kInterval && is_calendar_interval(text)) return text;
     const std::optional<rows::Ticks> duration = rows::parse_duration(text);
@@ -243,12 +258,28 @@ Field ValueConverter::convert_scalar(const JsonSpan& value, std::string_view jso
   return conversion == Conversion::kDate || conversion == Conversion::kTime ? convert_time(text, column) : text;
 }
 
-Field ValueConverter::convert_json(const JsonSpan& value, std::string_view json) {
+Field ValueConverter::convert_json(const JsonSpan& value, std::string_view json, const TableColumn& column) {
   const std::string_view text = value.in(json);
   if (may_be_non_finite(text) && scanner_.scan(text) && scanner_.has_non_finite_number())
     misfit_ = {"JSON has neither NaN nor the infinities",
                "give such a number a column of its own with `select`, or create the table yourself with a text column"};
-  return without_escaped_zeros(text, &text_);
+  return keeps_escaped_zeros(column) ? text : without_escaped_zeros(text, &text_);
+}
+
+// The server reads money by its lc_monetary, in which a full stop may separate thousands. A source spells a currency
+// with two places as C does, and any other in its own way, which only a similar locale reads rightly.
+std::string_view ValueConverter::convert_money(std::string_view text, const TableColumn& column) {
+  if (column.source_type == kMoneyOid) {
+    const bool is_plain = text.find_first_not_of("0123456789-$,.") == text.npos;
+    const bool has_two_places = is_plain && text.size() > 3 && text[text.size() - 3] == '.';
+    if (has_two_places ? has_more_places(text, column.money_places) : column.money_places == 2)
+      misfit_ = {"its currency has another number of places", "give the database the lc_monetary of the source"};
+    if (!has_two_places) return text;
+  }
+  converted_.clear();
+  for (const char c : text)
+    if (c != '$' && c != ',') converted_.push_back(c == '.' ? column.decimal_point : c);
+  return converted_;
 }
 
 // The server has no year 0, and calls it 1 BC.

@@ -34,7 +34,8 @@ class ValueConverter {
 
   Status convert_value(const JsonSpan& value, std::string_view json, const TableColumn& column, Field* field);
   Field convert_scalar(const JsonSpan& value, std::string_view json, const TableColumn& column);
-  Field convert_json(const JsonSpan& value, std::string_view json);
+  Field convert_json(const JsonSpan& value, std::string_view json, const TableColumn& column);
+  std::string_view convert_money(std::string_view text, const TableColumn& column);
   std::string_view convert_time(std::string_view text, const TableColumn& column);
   std::string_view text_of(const JsonSpan& value, std::string_view json);
   bool put_array(std::string_view json, const TableColumn& column, size_t depth);

@@ -90,7 +90,8 @@ bool needs_temporal_level(const TaskSpec& task) {
 bool has_verb_of_060(const TaskSpec& task) { return task.fold && weighted::has_form_of_060(*task.fold); }
 
 uint32_t revision_number(const JobSpec& job, uint32_t level) {
-  if (level >= kLevel060) return kCurrentRevision;
+  const auto names_triggers = [](const SinkSpec& sink) { return sink.settings.contains("triggers"); };
+  if (level >= kLevel060 || job.any_sink(names_triggers)) return kCurrentRevision;  // Earlier nodes would ignore them.
   if (level >= kTemporalLevel) return kRevision050;
   if (level >= kLevel050 || has_schema_settings(job)) return kTypesRevision;
   if (level >= kLevel040 || uses_changes(job)) return kRevision040;

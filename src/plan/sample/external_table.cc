@@ -38,6 +38,11 @@ bool copies_whole_rows(const JobSpec& job, size_t input) {
   });
 }
 
+bool copies_only_to_tables(const JobSpec& job) {
+  return job.inputs() == 1 && !has_events(job.source) && copies_whole_rows(job, 0) &&
+         !job.any_sink([](const SinkSpec& sink) { return sink.scheme != "postgres"; });
+}
+
 // See SourceTable::sampled_types. The notation of types has no lengths, so a varchar(20) is marked as
 // struct(varchar_20:any), and a character(2) as struct(character_2:any).
 DataType marked_columns(const ExternalInput& found) {
@@ -131,6 +136,7 @@ StatusOr<ExternalTable> resolve_external_table(const JobSpec& job, size_t input,
   if (source.connector().gives_rows && job.rules().has_postgres_types) {
     source.settings[postgres::kWithTypes] = "";
     if (copies_whole_rows(job, input)) source.settings[postgres::kCopiedWhole] = "";
+    if (job.rules().copies_tables_exactly && copies_only_to_tables(job)) source.settings[postgres::kCopiedExactly] = "";
     source.settings[postgres::kRowsFor] = std::to_string(static_cast<int>(rows_for(job)));
   }
   const bool is_table = source.format != TableFormat::kNone, is_revised = job.rules().has_message_formats;

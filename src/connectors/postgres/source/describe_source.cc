@@ -146,6 +146,8 @@ class Describer {
     table_.oid = whole.oid;
     table_.key = whole.key;
     table_.is_partitioned = whole.is_partitioned;
+    for (const TableState::Column& column : state.columns)
+      if (column.is_generated && is_read(table_, column)) table_.generated_columns.push_back(column.name);
     table_.capture.fills_values = std::ranges::any_of(
         state.files, [](const TableState::File& file) { return file.has_large_values && file.identity != 'f'; });
     if (table_.capture.rows_for == RowsFor::kTables && !table_.key.empty()) table_.capture.rows_for = RowsFor::kAnySink;

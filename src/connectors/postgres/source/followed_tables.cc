@@ -251,13 +251,26 @@ void FollowedTables::note_unread_columns(size_t index, const TableState& state) 
   const auto is_used = [&input](const SourceColumn& column) {
     return input.use.is_whole || input.use.names.contains(column.name);
   };
-  if (gains_columns(input) || !std::ranges::all_of(input.table.columns, is_used)) return;
+  if (!gains_columns(input) && !std::ranges::all_of(input.table.columns, is_used)) return;
   const SourceTable& table = all()[index].table;
-  for (const TableState::Column& column : state.columns)
-    if (column.is_published && !column.is_generated &&
-        std::ranges::count(table.columns, column.name, &SourceColumn::name) == 0 &&
-        unread_.emplace(state.oid, column.name).second)
+  for (const TableState::Column& column : state.columns) {
+    if (!is_read(input.table, column))
+      note_omitted_column(index, column);
+    else if (!gains_columns(input) && std::ranges::count(table.columns, column.name, &SourceColumn::name) == 0 &&
+             unread_.emplace(state.oid, column.name).second)
       note(table.text() + " has gained the column " + column.name + ", which the job does not read");
+  }
+}
+
+// A column list is a deliberate choice, which only a copy reports.
+void FollowedTables::note_omitted_column(size_t index, const TableState::Column& column) {
+  const SourceTable& table = all()[index].table;
+  if ((!column.is_published && !table.is_copied_exactly) || !unread_.emplace(table.oid, column.name).second) return;
+  note("the job leaves out the column " + column.name + " of " + table.text() + ", because " +
+       (!column.is_published ? "the publication does not list it"
+        : column.is_virtual  ? "the server does not send virtual columns"
+        : column.is_sent     ? "generated columns are read only to copy whole rows to PostgreSQL"
+                         : "generated columns are sent only from PostgreSQL 18 on, with publish_generated_columns"));
 }
 
 // A table may gain a child every day, so only the first is named.

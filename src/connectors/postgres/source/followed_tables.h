@@ -63,6 +63,7 @@ class FollowedTables {
   void leave_out(size_t index, const std::string& why, const std::string& next);
   void note_unknown_recopies();
   void note_unread_columns(size_t index, const TableState& state);
+  void note_omitted_column(size_t index, const TableState::Column& column);
   void note_missed_child(size_t index, const TableState& state);
 
   const Subscription& subscription_;

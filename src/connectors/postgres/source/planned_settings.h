@@ -7,6 +7,10 @@ constexpr char kWithTypes[] = "with types";      // See SourceTable::has_types.
 constexpr char kCopiedWhole[] = "copied whole";  // See SourceTable::is_copied_whole.
 constexpr char kRowsFor[] = "rows for";          // Its value is the digit of a RowsFor.
 
+constexpr char kCopiedExactly[] = "copied exactly";  // See SourceTable::is_copied_exactly.
+// A sink is opened with this one if all inputs of its job are in PostgreSQL. With one input, it holds that end.
+constexpr char kOnlySources[] = "only sources";
+
 // Except for the first, each row names its table (described_rows.h). The numbers are stored.
 enum class RowsFor : uint8_t { kAnySink, kTables, kTopics, kDirectories, kDebezium };
 }  // namespace rs::postgres

@@ -185,6 +185,7 @@ ReadPosition for_present_inputs(WholePosition whole, const Subscription& subscri
     if (i == whole.position.partial && is_gone(followed.place)) position.last_key.clear();
     followed.table.database = input.table.database;
     followed.table.has_types = input.table.has_types;
+    followed.table.is_copied_exactly = input.table.is_copied_exactly;
     if (!is_gone(followed.place)) tables.push_back(std::move(followed));
   }
   for (uint32_t place = 0; place < inputs.size(); ++place)

@@ -214,8 +214,8 @@ void put_row_line(const SourceTable& table, const Cells& row, std::string* out) 
   out->append("}\n");
 }
 
-RowLines::RowLines(SourceTable table, std::string member, bool shares_input)
-    : table_(std::move(table)), member_(std::move(member)) {
+RowLines::RowLines(SourceTable table, std::string member, bool shares_input, bool has_json_texts)
+    : table_(std::move(table)), member_(std::move(member)), has_json_texts_(has_json_texts) {
   if (shares_input) put_key_part(table_.name.name, &key_prefix_);
   if (shares_input) key_prefix_.push_back(',');
   for (const SourceColumn& column : table_.columns) {
@@ -240,7 +240,12 @@ void RowLines::put_key(const Cells& row, std::string* out) {
 
 void RowLines::put_value(const Cells& row, std::string* out) const {
   out->append(",\"value\":{").append(member_);
-  for (size_t i = 0; i < row.size(); ++i) put_cell(table_, i, row[i], &out->append(names_[i]));
+  for (size_t i = 0; i < row.size(); ++i) {
+    out->append(names_[i]);
+    const bool is_text =
+        has_json_texts_ && row[i].kind == Cell::Kind::kText && table_.columns[i].value_type() == kJsonOid;
+    is_text ? rows::put_json_string(row[i].text, out) : put_cell(table_, i, row[i], out);
+  }
   out->push_back('}');
 }
 

@@ -28,7 +28,8 @@ std::vector<std::string> put_strict_cell(const SourceTable& table, size_t column
 class RowLines {
  public:
   // `member` precedes the columns of each row, unless it is empty. With `shares_input`, keys begin with key_prefix().
-  RowLines(SourceTable table, std::string member, bool shares_input);
+  // For `has_json_texts`, see described_rows.h.
+  RowLines(SourceTable table, std::string member, bool shares_input, bool has_json_texts = false);
   const SourceTable& table() const { return table_; }
   const std::string& key_prefix() const { return key_prefix_; }
 
@@ -44,6 +45,7 @@ class RowLines {
   SourceTable table_;
   std::string member_, key_prefix_, key_;
   std::vector<std::string> names_;  // Of the columns, as JSON with a colon.
+  bool has_json_texts_;
 };
 
 DataType type_of_column(const SourceColumn& column, bool has_types);

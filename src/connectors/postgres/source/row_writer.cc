@@ -31,6 +31,14 @@ bool has_same_values(uint32_t type, uint32_t other) {
   return type == other || (is_text(type) && is_text(other));
 }
 
+// A value may need the new length of its column before the job has seen that in the catalog.
+bool fits_copy(const SourceTable& input, const SourceColumn& known, const SourceColumn& streamed) {
+  SourceColumn now = known;
+  now.base_type = streamed.type;
+  now.modifier = streamed.modifier;
+  return streamed.type >= kFirstOwnOid || !changes_type_of_copy(input, known, now);
+}
+
 bool is_omitted(const Cell& cell) { return cell.kind == Cell::Kind::kUnchanged; }
 
 bool has_whole_key(const SourceTable& table, const Cells& row) {
@@ -45,10 +53,11 @@ std::string first_member(const SourceInput& input, const SourceTable& table, uin
     return member;
   }
   if (rows_for != RowsFor::kAnySink) return in_edition(table_member(table), edition);
-  // A sink that is a table learns the types of added columns in the same way.
-  SourceTable added{.name = table.name};
+  // A sink that is a table learns the types of added and changed columns in the same way.
+  SourceTable added{.name = table.name, .is_copied_exactly = table.is_copied_exactly};
   std::ranges::copy_if(table.columns, std::back_inserter(added.columns), [&](const SourceColumn& column) {
-    return std::ranges::count(input.table.columns, column.name, &SourceColumn::name) == 0;
+    const auto planned = std::ranges::find(input.table.columns, column.name, &SourceColumn::name);
+    return planned == input.table.columns.end() || changes_type_of_copy(input.table, *planned, column);
   });
   const bool is_needed = !added.columns.empty() || (edition != 0 && gains_columns(input));
   return input.use.writes_only_tables && is_needed ? in_edition(table_member(added), edition) : "";
@@ -128,7 +137,9 @@ class RowWriter final : public ChangeWriter {
     const SourceInput& input = tables_.input_of(index);
     const uint32_t edition = tables_[index].notes.edition;
     if (!format || format->lines.table() != table || format->edition != edition)
-      format = Format{RowLines(table, first_member(input, table, edition), input.table.capture.is_pattern), edition};
+      format = Format{RowLines(table, first_member(input, table, edition), input.table.capture.is_pattern,
+                               has_json_texts(input.table)),
+                      edition};
     format->checked = tables_.generation();
     return *format;
   }
@@ -191,7 +202,8 @@ class RowWriter final : public ChangeWriter {
       const uint32_t first_added = tables_[index].notes.first_added;
       const bool is_added = first_added != 0 && column.number >= first_added;
       if (place == kNotSent ? is_added
-                            : has_same_values(found->type, column.type) && (!is_added || places.back() < place))
+                            : has_same_values(found->type, column.type) && fits_copy(input.table, column, *found) &&
+                                  (!is_added || places.back() < place))
         places.push_back(place);
       else if (is_unused(input, table, column.name) && !tables_[index].is_pending())
         remove_column(places.size(), &tables_.edit(index).table);

@@ -57,7 +57,9 @@ constexpr const char* kColumns = R"(SELECT a.attrelid, a.attname, a.atttypid, a.
   array_position((i.indkey::int2[])[0:i.indnkeyatts - 1], a.attnum), a.attgenerated, a.attnotnull,
   r.prattrs IS NULL OR a.attnum = ANY (r.prattrs::int2[]),
   has_schema_privilege(c.relnamespace, 'USAGE') AND has_column_privilege(c.oid, a.attnum, 'SELECT'),
-  a.atthasdef OR a.atthasmissing OR a.attidentity <> ''
+  a.atthasdef OR a.atthasmissing OR a.attidentity <> '',
+  CASE WHEN a.attgenerated = 's' THEN current_setting('server_version_num')::int >= 180000 AND (r.prattrs IS NOT NULL
+    OR NOT EXISTS (SELECT FROM pg_publication p WHERE pubname = $1 AND to_jsonb(p) ->> 'pubgencols' = 'n')) END
 FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
 LEFT JOIN pg_index i ON i.indrelid = c.oid AND i.indimmediate AND i.indisvalid
   AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'n' THEN false ELSE i.indisprimary END
@@ -211,7 +213,7 @@ StatusOr<std::vector<TableState>> SourceCatalog::read_tables(const Subscription&
 
 Status SourceCatalog::read_columns(const Subscription& subscription, const std::string& oids,
                                    const TablesByOid& tables) {
-  RS_ASSIGN_OR_RETURN(rows, sql_.query(with_published(sql_, kColumns), {subscription.publication(), oids}, 12));
+  RS_ASSIGN_OR_RETURN(rows, sql_.query(with_published(sql_, kColumns), {subscription.publication(), oids}, 13));
   for (const std::vector<std::string>& row : rows) {
     const auto table = tables.find(catalog_number(row[0]));
     if (table == tables.end() || !is_valid_name(row[1])) return sql_.unexpected_response();
@@ -226,7 +228,8 @@ Status SourceCatalog::read_columns(const Subscription& subscription, const std::
                                       row[7] == "v",
                                       row[9] == "t",
                                       row[10] != "f",
-                                      row[11] == "t"});
+                                      row[11] == "t",
+                                      row[12] == "t"});
   }
   std::vector<SourceColumn*> columns;
   for (const auto& [oid, table] : tables)

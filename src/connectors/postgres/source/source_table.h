@@ -11,6 +11,9 @@
 #include "connectors/postgres/table.h"
 
 namespace rs::postgres {
+constexpr uint32_t kJsonOid = 114, kMoneyOid = 790;
+constexpr uint32_t kFirstOwnOid = 10000;  // Lower OIDs are those of built-in types, and are the same on all servers.
+
 struct SourceColumn {
   std::string name = {};
   uint32_t base_type = 0;  // The OID of its type, or of the type below its domain.
@@ -23,6 +26,7 @@ struct SourceColumn {
   bool is_not_null = false;
   uint32_t version = 0;  // The transaction that last altered it, or zero if that is not known.
   bool operator==(const SourceColumn&) const = default;
+  uint32_t value_type() const { return element_type != 0 ? element_type : base_type; }
 };
 
 // How a table is followed. The defaults are those of changes=on without further settings.
@@ -52,6 +56,9 @@ struct SourceTable {
   Capture capture = {};
 
   bool has_types = false;  // See Rules::has_postgres_types.
+  // Its whole rows go only to tables of PostgreSQL, under Rules::copies_tables_exactly.
+  bool is_copied_exactly = false;
+  std::vector<std::string> generated_columns = {};  // Those among the planned columns of such a table.
 
   bool operator==(const SourceTable&) const = default;
   bool is_followed() const { return oid != 0 || capture.is_pattern; }
@@ -75,6 +82,7 @@ struct TableState {
     bool is_generated = false, is_virtual = false;
     bool is_published = true;  // No column list leaves it out.
     bool is_readable = true, has_default = false;
+    bool is_sent = false;  // It is generated, and the stream has its values if it is published.
     bool operator==(const Column&) const = default;
   };
   struct File {  // Of the table, or of one of its partitions.

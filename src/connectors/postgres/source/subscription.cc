@@ -89,6 +89,7 @@ StatusOr<Description> describe_source(const ExternalEnd& end, const ExternalAcce
   RS_ASSIGN_OR_RETURN(table, wanted_table(end));
   table.has_types = end.settings.contains(kWithTypes);
   table.is_copied_whole = end.settings.contains(kCopiedWhole);
+  table.is_copied_exactly = end.settings.contains(kCopiedExactly);
   const std::string slot = end.settings.contains("changes") ? slot_name(end, table) : "";
   return source_library(access).describe({end.url, access.connections, {{std::move(table)}}, slot});
 }

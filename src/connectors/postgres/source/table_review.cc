@@ -37,7 +37,7 @@ std::optional<Obstacle> obstacle_in_table(const SourceTable& input, const TableS
   if (state.is_partitioned && std::ranges::any_of(state.files, has_other_key))
     return Obstacle{"its partitions are not identified by its primary key", "set their REPLICA IDENTITY to FULL"};
   for (const StateColumn& column : state.columns) {
-    if (column.place_in_key > 0 && (column.is_generated || !column.is_published))
+    if (column.place_in_key > 0 && !is_read(input, column))
       return Obstacle{"the server does not send the column " + column.name + " of its key",
                       column.is_generated ? "choose a key without generated columns" : "add it to the column list"};
     if ((column.name == kTableMember && input.capture.rows_for != RowsFor::kAnySink) ||
@@ -186,6 +186,7 @@ std::string change_of_columns(const SourceInput& input, const SourceTable& befor
     }
     // VACUUM FULL changes only the file, and SET DEFAULT only the column. ALTER TYPE ... USING changes both.
     if (is_rewritten && known->version != column.version) return "was rewritten with its column " + column.name;
+    if (changes_type_of_copy(input.table, *known, column)) return "has another type in its column " + column.name;
   }
   if (capture.has_events) return "";
   for (const SourceColumn& column : before.columns)
@@ -236,9 +237,7 @@ std::optional<Obstacle> obstacle_to(const Subscription& subscription, const Sour
   if (state.has_row_security)
     return Obstacle{"row-level security would hide rows from the copy, but not from the stream",
                     "use a user with BYPASSRLS"};
-  const auto is_hidden = [](const StateColumn& column) {
-    return column.is_published && !column.is_generated && !column.is_readable;
-  };
+  const auto is_hidden = [&](const StateColumn& column) { return is_read(input.table, column) && !column.is_readable; };
   if (std::ranges::none_of(state.columns, is_hidden)) return std::nullopt;
   return Obstacle{"this user may not read it",
                   "grant the user USAGE on its schema, and SELECT on " + quote_table(state.name)};
@@ -261,16 +260,27 @@ const TableName* missed_child(const Subscription& subscription, const SourceTabl
   return nullptr;
 }
 
-// Most servers cannot stream generated columns, so the job leaves them out.
+bool is_read(const SourceTable& input, const TableState::Column& column) {
+  return column.is_published && (!column.is_generated || (column.is_sent && input.is_copied_exactly));
+}
+
+// The sink of a named table widens a number as soon as a value needs it.
+bool changes_type_of_copy(const SourceTable& input, const SourceColumn& before, const SourceColumn& now) {
+  const bool is_number = type_of_column(before, true).is_number() && type_of_column(now, true).is_number();
+  if (!input.is_copied_exactly || (is_number && input.capture.rows_for != RowsFor::kTables)) return false;
+  return as_a_copy_has_it(before) != as_a_copy_has_it(now);
+}
+
 SourceTable whole_table(const SourceTable& input, const TableState& state) {
   SourceTable table{.database = input.database,
                     .name = state.name,
                     .oid = state.oid,
                     .is_partitioned = state.is_partitioned,
-                    .has_types = input.has_types};
+                    .has_types = input.has_types,
+                    .is_copied_exactly = input.is_copied_exactly};
   std::map<uint32_t, uint32_t> key;
   for (const StateColumn& column : state.columns) {
-    if (column.is_generated || !column.is_published) continue;
+    if (!is_read(input, column)) continue;
     if (column.place_in_key > 0) key[column.place_in_key] = static_cast<uint32_t>(table.columns.size());
     table.columns.push_back(static_cast<const SourceColumn&>(column));
     if (!table.has_types) table.columns.back().element_type = 0;

@@ -22,7 +22,11 @@ const TableName* missed_child(const Subscription& subscription, const SourceTabl
 // Says why the server rejects the table's updates and deletes while it is published, or returns an empty text.
 std::string why_updates_fail(const TableState& state);
 
-// The table with all columns that the server sends. `input` gives it its database and its kind of types.
+bool is_read(const SourceTable& input, const TableState::Column& column);  // False if whole rows of the input lack it.
+// True if the sink of an exact copy must learn of this change of a column before it gets the new values.
+bool changes_type_of_copy(const SourceTable& input, const SourceColumn& before, const SourceColumn& now);
+
+// The table with all columns that the input reads. `input` gives it its database and its kind of types.
 SourceTable whole_table(const SourceTable& input, const TableState& state);
 bool gains_columns(const SourceInput& input);  // True if the job reads the columns that are added to its table.
 // True if the job can do without the column, and need not copy the table again when it goes.
