@@ -9,6 +9,7 @@
 #include "cli/client/jobs/cluster_check.h"
 #include "cli/commit.h"
 #include "cli/completion.h"
+#include "cli/cutover.h"
 #include "cli/dev.h"
 #include "cli/dlq/dlq.h"
 #include "cli/exit_codes.h"
@@ -75,6 +76,7 @@ class Commands {
   int end_of_run(const RunReport& report);
   int show_profile(const RunReport& report);  // 0, or the exit code of what was told
   int fail(const Status& status);
+  int exit_code(const StatusOr<Exit>& end) { return end.ok() ? static_cast<int>(*end) : fail(end.status()); }
   // Whole, or not at all. `name`: in a folder.
   Status write_file(const std::string& path, const std::string& name, std::string_view text);
   int say(const std::string& text) { return console_.out(text), static_cast<int>(Exit::kOk); }
@@ -113,6 +115,10 @@ int Commands::perform() {
       return check();
     case Command::kTest:
       return test();
+    case Command::kCompare:
+      return exit_code(run_compare(invocation_, console_, backend_.client));
+    case Command::kSequences:
+      return exit_code(run_sequences(invocation_, console_, backend_.client));
     case Command::kCompletion:
       return completion();
     case Command::kExplain:

@@ -134,7 +134,8 @@ std::vector<CommandNode> command_tree() {
     tree.push_back({words, std::move(next), option_names(CommandGroup::kLocal, command)});
   };
   CommandNode top{"",
-                  {"run", "sql", "check", "test", "export", "state", "dev", "help", "completion", "explain", "version"},
+                  {"run", "sql", "check", "test", "compare", "sequences", "export", "state", "dev", "help",
+                   "completion", "explain", "version"},
                   {"--help"}};
   std::vector<CommandNode> commands;  // with the actions of each
   for (const ClientForm& form : client_forms()) {
@@ -162,7 +163,8 @@ std::vector<CommandNode> command_tree() {
   add("help", {topics.begin(), topics.end()}, "help");
   add("export", {"spark"}, "export");
   add("completion", {"bash", "zsh", "fish"}, "completion");
-  for (const char* command : {"run", "sql", "check", "test", "explain", "version"}) add(command, {}, command);
+  for (const char* command : {"run", "sql", "check", "test", "compare", "sequences", "explain", "version"})
+    add(command, {}, command);
   tree.push_back(std::move(top));
   return tree;
 }

@@ -17,6 +17,7 @@
 #include "cli/help_changes_page.h"
 #include "cli/help_client_pages.h"
 #include "cli/help_connections_page.h"
+#include "cli/help_cutover_page.h"
 #include "cli/help_job_pages.h"
 #include "cli/help_lifecycle_pages.h"
 #include "cli/help_machine_pages.h"
@@ -46,13 +47,14 @@ constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
 constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array kPages = {
-    kRunPage,     kSqlPage,         kStatementsPage,  kSubmitPage,    kJobsPage,    kTapPage,      kResumePage,
-    kUpdatePage,  kSnapshotPage,    kTestPage,        kWaitPage,      kDlqPage,     kPipelinePage, kConnectorsPage,
-    kVerbsPage,   kRowsPage,        kExpressionsPage, kFunctionsPage, kTimePage,    kBranchesPage, kChangesPage,
-    kViewsPage,   kConnectionsPage, kTablesPage,      kOperatorsPage, kJobFilePage, kStatePage,    kSparkPage,
-    kNodePage,    kNodeRunPage,     kNodeConfigPage,  kMachinesPage,  kHttpsPage,   kUiPage,       kStatusPage,
-    kConfigPage,  kLogsPage,        kGrepPage,        kFsPage,        kStreamPage,  kShellPage,    kDevPage,
-    kExplainPage, kCompletionPage,  kVersionPage,     kExitPage,      kErrorsPage,  kSchemaPage,   kManPage};
+    kRunPage,    kSqlPage,         kStatementsPage,  kSubmitPage,     kJobsPage,      kTapPage,      kResumePage,
+    kUpdatePage, kSnapshotPage,    kTestPage,        kWaitPage,       kDlqPage,       kPipelinePage, kConnectorsPage,
+    kVerbsPage,  kRowsPage,        kExpressionsPage, kFunctionsPage,  kTimePage,      kBranchesPage, kChangesPage,
+    kViewsPage,  kConnectionsPage, kComparePage,     kTablesPage,     kOperatorsPage, kJobFilePage,  kStatePage,
+    kSparkPage,  kNodePage,        kNodeRunPage,     kNodeConfigPage, kMachinesPage,  kHttpsPage,    kUiPage,
+    kStatusPage, kConfigPage,      kLogsPage,        kGrepPage,       kFsPage,        kStreamPage,   kShellPage,
+    kDevPage,    kExplainPage,     kCompletionPage,  kVersionPage,    kExitPage,      kErrorsPage,   kSchemaPage,
+    kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");
@@ -151,6 +153,7 @@ StatusOr<std::string> help_page(std::string_view topic) {
   if (topic == "window" || topic == "windows" || topic == "join" || topic == "expire") topic = kTimePage.topic;
   if (topic == "csv" || topic == "json" || find_codec(topic) != nullptr) topic = kTablesPage.topic;
   if (topic == "tee" || topic == "union") topic = kBranchesPage.topic;
+  if (topic == "sequences") topic = kComparePage.topic;
   if (topic == "check") topic = kJobFilePage.topic;
   if (topic == "stop" || topic == "rescale" || topic == "events" || topic == "tasks" || topic == "top")
     topic = kJobsPage.topic;

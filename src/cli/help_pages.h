@@ -21,7 +21,7 @@ Kill the second job and run it again: it resumes where it stopped.
 Commands: run, sql, check, state, submit, jobs, wait, stop, resume, update,
           rescale, events, tasks, top, why, tap, node, dev, fs, status, config,
           logs, grep, shell, stream, dlq, token, key, ui, export, explain, help,
-          snapshot, test, completion, version.
+          snapshot, test, compare, sequences, completion, version.
 More: rainstorm help
 )";
 

@@ -81,7 +81,7 @@ constexpr OptionRow kOptionTable[] = {
     {"--dry-run", kFlag, &Typed::dry_run, "", "submit"},
     {"--name", kValue, &Typed::name, "", "submit,node init,node join", 0, "a name"},
     {"--keep-state", kValue, &Typed::keep_state, "", "submit", 0, "a duration"},
-    {"--timeout", kValue, &Typed::timeout, "", "wait", 0, "a duration"},
+    {"--timeout", kValue, &Typed::timeout, "compare", "wait", 0, "a duration"},
     {"--drain", kFlag, &Typed::drain, "", "stop"},
     {"--stop", kFlag, &Typed::stop, "", "snapshot"},
     {"--from-snapshot", kValue, &Typed::from_snapshot, "run", "submit", 0, "a directory or an S3 URL"},
@@ -97,7 +97,7 @@ constexpr OptionRow kOptionTable[] = {
     {"--print", kFlag, &Typed::print, "", "dlq replay,ui"},
 
     {"--follow", kFlag, &Typed::follow, "", "logs,events,fs tail,stream tail", 'f'},
-    {"--lines", kValue, &Typed::lines, "", "logs,events,fs tail,stream tail,tap", 'n'},
+    {"--lines", kValue, &Typed::lines, "compare", "logs,events,fs tail,stream tail,tap", 'n'},
     {"--all", kFlag, &Typed::all, "", "node suspects,node drop,fs ls,dlq ls,dlq drop"},
     {"--files", kValue, &Typed::files, "", "grep"},
     {"--nodes", kValue, {}, "", "grep"},

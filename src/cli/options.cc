@@ -37,9 +37,9 @@ constexpr std::array<std::string_view, 17> kCommands = {"run", "sql",    "export
                                                         "dev", "status", "config",     "logs",    "grep",   "shell",
                                                         "fs",  "help",   "completion", "explain", "version"};
 // Behind these a state or a folder of the same name is found first: run --state jobs.
-constexpr std::array<std::string_view, 19> kJobCommands = {
-    "dlq",    "submit", "jobs",   "stop", "rescale", "events", "tasks", "top",      "token", "key",
-    "stream", "resume", "update", "wait", "why",     "tap",    "ui",    "snapshot", "test"};
+constexpr std::array<std::string_view, 21> kJobCommands = {
+    "dlq",    "submit", "jobs", "stop", "rescale", "events", "tasks",    "top",  "token",   "key",      "stream",
+    "resume", "update", "wait", "why",  "tap",     "ui",     "snapshot", "test", "compare", "sequences"};
 constexpr std::array<std::string_view, 3> kLaterCommands = {"init", "demo", "op"};
 
 // These options of `run` belong to a job rather than to one start of it, so a job file may hold them.
@@ -505,6 +505,20 @@ Status read_test(const CommandOptions& raw, Invocation* to) {
   return io::check_local_path("--junit", to->junit);
 }
 
+Status read_cutover(const std::string& name, const CommandOptions& raw, Invocation* to) {
+  if (raw.words.size() != 1)
+    return usage(name + " requires exactly one job",
+                 "rainstorm " + name + " 'postgres://shop/public.* > postgres://replica/public.*'");
+  to->command = name == "compare" ? Command::kCompare : Command::kSequences;
+  to->argument = raw.words[0];
+  if (!raw.lines.empty() && !absl::SimpleAtoi(raw.lines, &to->most_named_rows))
+    return make_error(ErrorId::kBadValue, "--lines " + raw.lines + ": invalid value", {{"next", "give a number"}});
+  if (raw.timeout.empty()) return Ok();
+  RS_ASSIGN_OR_RETURN(patience_ms, parse_duration_ms(raw.timeout));
+  to->patience_ms = patience_ms;
+  return Ok();
+}
+
 Status read_state(const CommandOptions& raw, const Console& console, io::Directory* files, Invocation* to) {
   constexpr std::array<std::string_view, 3> kActions = {"ls", "show", "rm"};
   constexpr const char* kForms = "rainstorm state ls | show NAME | rm NAME";
@@ -590,6 +604,7 @@ Status read_command(const std::string& name, const CommandOptions& raw, const Co
   if (name == "export") return read_export(raw, console, backend, to);
   if (name == "check") return read_check(raw, console, backend, to);
   if (name == "test") return read_test(raw, to);
+  if (name == "compare" || name == "sequences") return read_cutover(name, raw, to);
   if (name == "state") return read_state(raw, console, backend.directory, to);
   if (name == "node") return read_node(raw, to);
   if (name == "dev") return read_dev(raw, to);

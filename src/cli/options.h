@@ -28,6 +28,8 @@ struct Invocation {
     kExport,
     kCheck,
     kTest,
+    kCompare,
+    kSequences,
     kCompletion,
     kExplain,
     kVersion,
@@ -53,6 +55,9 @@ struct Invocation {
   std::vector<Status> faults;          // kCheck: all that is wrong with the job; empty: nothing
 
   std::string junit;  // kTest: the file for the report, if any
+
+  size_t most_named_rows = 20;   // kCompare: of each table. `argument` is the job.
+  int64_t patience_ms = 60'000;  // kCompare
 
   sql::CompiledQuery compiled;    // If the job is written in SQL.
   ResultStyle style;              // Of its rows.

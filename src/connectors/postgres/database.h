@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "connectors/external/connection.h"
 #include "connectors/postgres/source/source_table.h"
+#include "connectors/postgres/sql_connection.h"
 #include "connectors/postgres/table.h"
 #include "connectors/table_shape.h"
 
@@ -94,6 +95,8 @@ class PostgresLibrary {
   virtual StatusOr<postgres::Placement> prepare(const postgres::Target& target, bool only_checks) = 0;
   virtual std::unique_ptr<postgres::Database> open(const postgres::Target& target) = 0;  // Does not connect yet.
   virtual postgres::SourceLibrary* sources() { return nullptr; }                         // Only a fake may lack it.
+  // It does not connect yet. Only a fake returns null.
+  virtual std::unique_ptr<postgres::ReadingConnection> new_connection() { return nullptr; }
   // Returns 0 for a table that does not exist.
   virtual StatusOr<uint64_t> measure_rows(const postgres::Target&) {
     return absl::UnimplementedError("only a server measures rows");

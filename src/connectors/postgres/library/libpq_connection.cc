@@ -257,6 +257,7 @@ class Libpq final : public PostgresLibrary {
     return count;
   }
   SourceLibrary* sources() override { return &sources_; }
+  std::unique_ptr<ReadingConnection> new_connection() override { return std::make_unique<LibpqConnection>(); }
 
  private:
   SqlSourceLibrary sources_{[] { return std::make_unique<LibpqConnection>(); }};
