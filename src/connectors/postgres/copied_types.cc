@@ -10,7 +10,9 @@
 namespace rs::postgres {
 namespace {
 // The result is null for a type that this server lacks, that is internal, or whose values name objects of a database.
-constexpr const char* kNameBuiltInTypes = R"(SELECT format_type(t.oid, modifier)
+// The second column is true if the type has no order.
+constexpr const char* kNameBuiltInTypes = R"(SELECT format_type(t.oid, modifier),
+  typcategory = 'G' OR typname ~ '^(json|jsonpath|xml|xid|cid|refcursor|.*_snapshot)$'
   FROM unnest($1::oid[], $2::int[]) WITH ORDINALITY AS c (type, modifier, n)
   LEFT JOIN pg_type t ON t.oid = c.type AND t.oid < $3::oid AND typtype IN ('b', 'r', 'm')
     AND (typname !~ '^(reg|pg_|aclitem|gtsvector)' OR typname IN ('pg_lsn', 'pg_snapshot')) ORDER BY n)";
@@ -19,6 +21,7 @@ struct CopiedColumn {
   const SourceColumn* source = nullptr;
   std::string type_in_job;
   std::string built_in_type;  // It is empty if there is none.
+  bool can_be_key = true;
 
   bool is_text_in_job() const { return type_in_job == "text" || type_in_job == "text[]"; }
 };
@@ -33,13 +36,14 @@ StatusOr<std::vector<CopiedColumn>> copied_columns(SqlSession* session, const So
   RS_ASSIGN_OR_RETURN(rows, session->query(kNameBuiltInTypes,
                                            {"{" + absl::StrJoin(types, ",") + "}",
                                             "{" + absl::StrJoin(modifiers, ",") + "}", absl::StrCat(kFirstOwnOid)},
-                                           1));
+                                           2));
   if (rows.size() != types.size()) return session->unexpected_response();
   std::vector<CopiedColumn> columns;
   for (const SourceColumn& column : source.columns) {
-    const std::string& name = rows[columns.size()][0];
+    const std::vector<std::string>& row = rows[columns.size()];
+    const std::string& name = row[0];
     columns.push_back({&column, final_sql_type(type_of_column(column, true)),
-                       name.empty() || column.element_type == 0 ? name : name + "[]"});
+                       name.empty() || column.element_type == 0 ? name : name + "[]", row[1] != "t"});
   }
   return columns;
 }
@@ -68,7 +72,11 @@ Status take_source_types(SqlSession* session, const Target& target, TableColumns
   for (const CopiedColumn& each : copied) {
     const auto column = std::ranges::find(*columns, each.source->name, &TableColumn::name);
     if (column == columns->end() || column->type != each.type_in_job) continue;
-    if (source.is_copied_exactly && !each.built_in_type.empty())
+    const bool fits = each.can_be_key || !std::ranges::contains(target.shape.key, column->name);
+    if (source.is_copied_exactly && !fits)
+      notes->push_back(absl::StrCat("the column ", column->name, " of table ", target.table.text(), " is ",
+                                    column->type, ", because a key cannot be ", each.built_in_type));
+    else if (source.is_copied_exactly && !each.built_in_type.empty())
       column->type = each.built_in_type;
     else if (each.is_text_in_job() && !is_plain_text(each.built_in_type))
       texts.push_back(column->name);
