@@ -11,6 +11,7 @@
 #include "operators/weighted/temporal_filter.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/printer.h"
+#include "rows/functions/attempt.h"
 #include "rows/functions/settings.h"
 
 namespace rs::weighted {
@@ -242,11 +243,28 @@ std::optional<Syntax> condition_that_decides(const Syntax& tree, size_t argument
   return tree.kind == Syntax::Kind::kAnd ? std::optional(call_like(value, "not", {value})) : std::nullopt;
 }
 
+bool has_call(const Syntax& tree) {
+  return tree.kind == Syntax::Kind::kCall || std::ranges::any_of(tree.arguments, has_call);
+}
+
+// True if now() decides whether a CASE or coalesce() in the tree evaluates a call, which may fail.
+bool is_guarded_by_now(const Syntax& tree) {
+  bool has_tested_now = false;
+  for (size_t i = 0; i < tree.arguments.size(); ++i) {
+    const Syntax& argument = tree.arguments[i];
+    if (is_guarded_by_now(argument) || (has_tested_now && has_call(argument))) return true;
+    has_tested_now |= (is_case_condition(tree, i) || tree.kind == Syntax::Kind::kCoalesce) && has_now(argument);
+  }
+  return false;
+}
+
 // Plans a condition that has comparisons with now() anywhere in it. Each of those turns once, so the program evaluates
 // the condition for the time before all turns, and for the time of each.
 class TurnPlanner {
  public:
-  TurnPlanner(std::string_view text, RowBuilder* rows) : text_(text), rows_(*rows) {}
+  // With `defers_errors`, a row that fails at some time is not refused. See TemporalFilter::failure_place.
+  TurnPlanner(std::string_view text, bool defers_errors, RowBuilder* rows)
+      : text_(text), defers_errors_(defers_errors), rows_(*rows) {}
 
   Status plan(const Syntax& condition, TemporalFilter* spec) {
     RS_ASSIGN_OR_RETURN(form, with_placeholders(condition, {}));
@@ -305,12 +323,30 @@ class TurnPlanner {
       std::vector<Syntax> branches;
       for (const Syntax& skip : skips) branches.insert(branches.end(), {skip, null_like(each)});
       branches.push_back(limit.is_after ? call_like(each, "+", {limit.value, tick}) : limit.value);
-      RS_ASSIGN_OR_RETURN(
-          time, rows_.compile(skips.empty() ? branches[0] : node_like(each, Syntax::Kind::kCase, branches), text_));
-      turns_.push_back({absl::StrCat("\x1fnow() ", turns_.size()), time.slot, limit.is_end});
-      columns.push_back(rows::column_syntax({turns_.back().name}, true));
+      RS_ASSIGN_OR_RETURN(time,
+                          compile_limit(skips.empty() ? branches[0] : node_like(each, Syntax::Kind::kCase, branches)));
+      turns_.push_back({absl::StrCat("\x1fnow() ", turns_.size()), time, limit.is_end});
+      Syntax column = rows::column_syntax({turns_.back().name}, true);
+      if (defers_errors_)  // A limit that has failed does so again at the times at which the condition needs it.
+        column = node_like(each, Syntax::Kind::kCase,
+                           {call_like(each, "is_null", {branches.back()}), null_like(each), std::move(column)});
+      columns.push_back(std::move(column));
     }
     return columns.size() == 1 ? columns[0] : node_like(comparison, Syntax::Kind::kAnd, columns);
+  }
+
+  StatusOr<rows::Slot> compile_limit(const Syntax& limit) {
+    if (!defers_errors_) {
+      RS_ASSIGN_OR_RETURN(time, rows_.compile(limit, text_));
+      return time.slot;
+    }
+    RS_ASSIGN_OR_RETURN(time, rows::bind_expression(limit, text_, rows_.scope()));
+    return compute(std::move(time.expression), rows::Value());
+  }
+
+  rows::Slot compute(rows::Expression value, const rows::Value& if_failed) {
+    if (!defers_errors_) return rows_.compute(std::move(value));
+    return rows_.compute(rows::call_expression(rows::kAttemptCall, {value, rows::constant_expression(if_failed)}));
   }
 
   // The value of a comparison at the time of `now`, or before all turns. It is null if its limit is.
@@ -331,11 +367,12 @@ class TurnPlanner {
       branches.insert(branches.begin(),
                       {call_like(form, "is_null", {rows::column_syntax({now->name}, true)}), null_like(form)});
     RS_ASSIGN_OR_RETURN(truth, rows::bind_expression(node_like(form, Syntax::Kind::kCase, branches), text_, scope));
-    spec->truths.push_back(rows_.compute(std::move(truth.expression)));
+    spec->truths.push_back(compute(std::move(truth.expression), rows::Value::of_boolean(false)));
     return Ok();
   }
 
   const std::string_view text_;
+  const bool defers_errors_;
   RowBuilder& rows_;
   std::vector<Turn> turns_;
   size_t comparisons_ = 0;  // It also counts those that were split by a CASE.
@@ -343,6 +380,47 @@ class TurnPlanner {
 
 Status add_filter(const Syntax& condition, std::string_view text, RowBuilder* rows) {
   RS_ASSIGN_OR_RETURN(bound, rows::bind_condition(condition, text, rows->scope()));
+  rows->add_step(rows::Filter{std::move(bound)});
+  return Ok();
+}
+
+Syntax with_now_as(const Syntax& time, Syntax tree) {
+  if (is_now(tree)) return call_like(tree, "+", {with_now_at(0, tree), time});
+  for (Syntax& argument : tree.arguments) argument = with_now_as(time, std::move(argument));
+  return tree;
+}
+
+void end_program(TemporalFilter* spec, RowBuilder* rows) {
+  spec->input.weight = take_weight(rows);
+  spec->input.row = rows->pack();
+  spec->input.keys = {spec->input.row};
+  spec->input.program = rows->take_program(used_slots(*spec));
+}
+
+// The time of a failure travels as one more key, because the lines have those whatever their columns are.
+Status end_program_with_failures(const Syntax& condition, std::string_view text, TemporalFilter* spec,
+                                 RowBuilder* rows) {
+  const Syntax time = rows::column_syntax({"\x1fnow()"}, true);
+  std::vector<RowColumn> keys = rows->take_keys();
+  keys.push_back({.slot = rows->compute(rows::constant_expression({}))});
+  rows->set_keys(keys);
+  end_program(spec, rows);
+  const auto& packed = std::get<rows::Write>(spec->input.program.steps.back()).columns;
+  spec->failure_place =
+      static_cast<uint32_t>(std::ranges::find(packed, keys.back().slot, &rows::WrittenColumn::slot) - packed.begin());
+  keys = rows->take_keys();
+  const rows::BoundColumn failed_at{.slot = keys.back().slot, .type = rows::Type::kDuration};
+  keys.pop_back();
+  rows->set_keys(std::move(keys));
+
+  rows::Scope scope = rows->scope();
+  scope.column = [&, others = scope.column](const Syntax& column) -> StatusOr<rows::BoundColumn> {
+    return column.text == time.text ? failed_at : others(column);
+  };
+  const Syntax again =
+      node_like(condition, Syntax::Kind::kCase,
+                {call_like(condition, "is_null", {time}), truth_like(condition, true), with_now_as(time, condition)});
+  RS_ASSIGN_OR_RETURN(bound, rows::bind_condition(again, text, scope));
   rows->add_step(rows::Filter{std::move(bound)});
   return Ok();
 }
@@ -376,15 +454,14 @@ StatusOr<VerbPtr> plan_temporal_filter(const VerbCall& where, RowBuilder* rows) 
       spec.limits.push_back({time.slot, limit.is_end, limit.is_after});
     }
   }
-  if (!others.empty()) {
-    const Syntax rest = others.size() == 1 ? others[0] : node_like(tree, Syntax::Kind::kAnd, others);
-    RS_RETURN_IF_ERROR(TurnPlanner(where.arguments, rows).plan(rest, &spec));
-  }
+  const Syntax rest = others.size() == 1 ? others[0] : node_like(tree, Syntax::Kind::kAnd, others);
+  const bool defers_errors = is_guarded_by_now(rest);
+  if (!others.empty()) RS_RETURN_IF_ERROR(TurnPlanner(where.arguments, defers_errors, rows).plan(rest, &spec));
   RS_CHECK(!spec.limits.empty() || !spec.turns.empty(), "the condition calls now()");
-  spec.input.weight = take_weight(rows);
-  spec.input.row = rows->pack();
-  spec.input.keys = {spec.input.row};
-  spec.input.program = rows->take_program(used_slots(spec));
+  if (defers_errors)
+    RS_RETURN_IF_ERROR(end_program_with_failures(rest, where.arguments, &spec, rows));
+  else
+    end_program(&spec, rows);
   return weighted_verb(std::move(spec));
 }
 

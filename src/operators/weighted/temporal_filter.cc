@@ -13,6 +13,7 @@
 #include "operators/weighted/operators.h"
 #include "operators/weighted/sender.h"
 #include "operators/weighted/weighted_operator.h"
+#include "rows/value/convert.h"
 
 namespace rs::weighted {
 namespace {
@@ -40,23 +41,38 @@ class TemporalSender final : public WeightedSender {
       return false;
     }
     find_turns(batch, row);
-    for (size_t i = 0; i + 1 < turns_.size(); ++i)
-      if (turns_[i].passes)
-        send_interval(std::max(begin, turns_[i].time), std::min(end, turns_[i + 1].time), line, *body);
+    for (size_t i = 0; i + 1 < turns_.size(); ++i) {
+      const auto [from, outcome] = turns_[i];
+      const int64_t until = turns_[i + 1].time;
+      if (outcome == Outcome::kDropped) continue;
+      const int64_t within = from != kAlways ? from : std::min<int64_t>(until - 1, 0);
+      send_interval(std::max(begin, from), std::min(end, until),
+                    outcome == Outcome::kFails ? with_failure_time(line, within) : line, *body);
+    }
     return false;
+  }
+
+  std::string_view with_failure_time(std::string_view line, int64_t micros) {
+    size_t at = 0;
+    for (uint32_t place = 0; place < spec_.failure_place.value(); ++place) at = line.find('\t', at) + 1;
+    rows::put_typed(rows::Value::of(rows::Type::kDuration, micros), &failing_line_.assign(line.substr(0, at)));
+    return failing_line_.append(line.substr(at));
   }
 
   // Afterwards turns_ is in order of time, has only those that change the result, and ends with one that does not pass.
   void find_turns(const rows::RowBatch& batch, uint32_t row) {
-    const auto passes = [&](size_t truth) { return !batch.slots[spec_.truths[truth]][row].is_null(); };
-    turns_.assign({{kAlways, passes(0)}, {StateStore::kNeverDue, false}});
+    const auto outcome = [&](size_t truth) {
+      const rows::Value& value = batch.slots[spec_.truths[truth]][row];
+      return value.is_null() ? Outcome::kDropped : value.integer != 0 ? Outcome::kPasses : Outcome::kFails;
+    };
+    turns_.assign({{kAlways, outcome(0)}, {StateStore::kNeverDue, Outcome::kDropped}});
     for (size_t i = 0; i < spec_.turns.size(); ++i) {
       const rows::Value& time = batch.slots[spec_.turns[i]][row];
       if (time.type == rows::Type::kDuration && time.integer > kAlways && time.integer < StateStore::kNeverDue)
-        turns_.push_back({time.integer, passes(i + 1)});
+        turns_.push_back({time.integer, outcome(i + 1)});
     }
     std::ranges::sort(turns_, {}, &Turn::time);
-    turns_.erase(std::ranges::unique(turns_, {}, &Turn::passes).begin(), turns_.end());
+    turns_.erase(std::ranges::unique(turns_, {}, &Turn::outcome).begin(), turns_.end());
   }
 
   void send_interval(int64_t begin, int64_t end, std::string_view line, std::string_view body) {
@@ -67,13 +83,14 @@ class TemporalSender final : public WeightedSender {
     send(key_.append(line), body);
   }
 
+  enum class Outcome : uint8_t { kDropped, kPasses, kFails };
   struct Turn {
     int64_t time = 0;
-    bool passes = false;  // From then on.
+    Outcome outcome = Outcome::kDropped;  // From then on.
   };
   const TemporalFilter& spec_;
   std::vector<Turn> turns_;
-  std::string key_;
+  std::string key_, failing_line_;
 };
 
 class TemporalOperator final : public WeightedOperator {

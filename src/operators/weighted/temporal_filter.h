@@ -1,6 +1,7 @@
 // A `where` that compares a value with now(). In a live job, rows enter and leave its result as time passes.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "operators/descriptor.h"
@@ -24,8 +25,12 @@ struct TemporalFilter {
   // The rest of the condition, such as an `or`, can change its value only at these times. Each is a duration since
   // 1970, or null.
   std::vector<rows::Slot> turns = {};
-  // That rest is true where these are not null: before the earliest turn, and then at each of `turns`.
+  // That rest is true where these are: before the earliest turn, and then at each of `turns`. It fails where they are
+  // false, and otherwise they are null.
   std::vector<rows::Slot> truths = {};
+  // While it fails, the row passes with a time of that interval as this value of its line, which is otherwise null. The
+  // next program evaluates the condition for that time, and so has an error for as long as the interval lasts (R9).
+  std::optional<uint32_t> failure_place = {};
   void list_slots(SlotList& f) const { f(input, limits, turns, truths); }
 };
 
@@ -36,7 +41,7 @@ void fields_of(TimeLimit& limit, Fields& f) {
 template <class Fields>
 void fields_of(TemporalFilter& spec, Fields& f) {
   f(spec.input, spec.limits);
-  f.tail(spec, &TemporalFilter::turns, &TemporalFilter::truths);
+  f.tail(spec, &TemporalFilter::turns, &TemporalFilter::truths, &TemporalFilter::failure_place);
 }
 
 // Returns false for a text that is not a valid expression.

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "format/text/field.h"
 #include "rows/expr/syntax.h"
+#include "rows/functions/attempt.h"
 #include "rows/value/convert.h"
 
 namespace rs::rows {
@@ -243,6 +244,16 @@ Vector Evaluator::call(uint32_t index, Selected rows, Value* space) {
   NodeState& state = states_[index];
   if (state.lambda != nullptr) return apply_lambda(index, rows, space);
   if (state.lambda_argument != nullptr) return {.values = state.lambda_argument->data()};
+  if (nodes_[index].text == kAttemptCall) {
+    Refusals& refusals = *input_.refusals;
+    const auto earlier = std::ssize(refusals);
+    const Argument values = values_of(arguments[0], evaluate(arguments[0], rows), rows);
+    for (const uint32_t row : rows) space[row] = values[row];
+    for (const Refusal& own : std::span(refusals.begin() + earlier, refusals.end()))
+      space[own.row] = states_[arguments[1]].constant;
+    refusals.erase(refusals.begin() + earlier, refusals.end());
+    return {.values = space};
+  }
   for (size_t i = 0; i < arguments.size(); ++i) state.vectors[i] = evaluate(arguments[i], rows);
   if (const std::optional<Vector> result = call_on_vectors(&state, rows)) return *result;
   for (size_t i = 0; i < arguments.size(); ++i) state.arguments[i] = values_of(arguments[i], state.vectors[i], rows);

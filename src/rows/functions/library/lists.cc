@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "rows/functions/attempt.h"
 #include "rows/functions/entries.h"
 #include "rows/functions/library/nested_body.h"
 #include "rows/functions/row_kernel.h"
@@ -175,6 +176,7 @@ Value as_list_element(Operands& in) {
 // The evaluator computes lambdas itself, and calls this only for an argument that belongs to none.
 Value refuse_lambda(Operands& in) { return in.refuse(0, {"is used outside of its lambda", "write the lambda in SQL"}); }
 constexpr auto kMakeLambda = by_row<refuse_lambda, Need::kNullable>;
+Value attempted_value(Operands& in) { return in[0]; }  // Its operands have been computed, so they have not failed.
 
 constexpr Function kListFunctions[] = {
     described({Topic::kLists, "list_slice(array, first, last[, step])", "T, integer, integer[, integer] -> T",
@@ -209,6 +211,7 @@ constexpr Function kListFunctions[] = {
     internal_function(kSelectCall, 3, 3, kMakeLambda),
     internal_function(kReduceCall, 3, 4, kMakeLambda),
     internal_function(kLambdaArgumentCall, 2, 2, kMakeLambda),
+    internal_function(kAttemptCall, 2, 2, by_row<attempted_value, Need::kNullable>),
 };
 }  // namespace
 
