@@ -398,7 +398,8 @@ void Commands::report_omissions(const RunReport& report) {
       : report.late_rows_file.empty()   ? "keep them with --state NAME, or with --on-error quarantine"
                                         : "list them with rainstorm dlq ls " + quote_word(report.late_rows_file);
   const std::string advice = with_inferred_time(inferred_event_time(invocation_.run.line), where);
-  console_.err(late_rows_warning(report.time.late_rows, advice) + ahead_rows_warning(report.time.ahead_rows));
+  console_.err(late_rows_warning(report.time.late_rows, invocation_.run.job.query != nullptr, advice) +
+               ahead_rows_warning(report.time.ahead_rows));
   if (report.quarantined == 0 || report.quarantine_files.empty()) return;
   const std::string command = absl::StrJoin(report.quarantine_files, "; ", [this](std::string* out, const auto& path) {
     *out += dlq_list_command(path, invocation_.run.quarantine, console_.working_directory);

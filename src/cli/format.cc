@@ -73,10 +73,11 @@ std::string missing_numbers_warning(uint64_t lines) {
   return "warning: " + count_of(lines, "line had no number and was", "lines had no number and were") + " skipped\n";
 }
 
-std::string late_rows_warning(uint64_t rows, const std::string& where) {
+std::string late_rows_warning(uint64_t rows, bool is_sql, const std::string& where) {
   if (rows == 0) return "";
   return "warning: " + count_of(rows, "row was late and is", "rows were late and are") +
-         " missing from results; a longer delay= accepts more" + (where.empty() ? "" : "; " + where) + "\n";
+         " missing from results; a longer " + (is_sql ? "interval in the table's WATERMARK" : "delay=") +
+         " accepts more" + (where.empty() ? "" : "; " + where) + "\n";
 }
 
 std::string ahead_rows_warning(uint64_t rows) {

@@ -11,6 +11,6 @@ std::string duration_text(double seconds);  // "12 ms", "2.31 s", "3 min 07 s", 
 std::string count_of(uint64_t number, const char* one, const char* many);  // "1 file", "2 files"
 std::string missing_numbers_warning(uint64_t lines);                       // A whole line, or nothing for 0.
 // Whole lines, or nothing for 0. `where` says how to see the late rows, and may be empty.
-std::string late_rows_warning(uint64_t rows, const std::string& where);
+std::string late_rows_warning(uint64_t rows, bool is_sql, const std::string& where);
 std::string ahead_rows_warning(uint64_t rows);
 }  // namespace rs

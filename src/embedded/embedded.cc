@@ -361,10 +361,10 @@ void EmbeddedJob::check_time() {
     }
   }
   const bool is_idle = all.reason == HoldReason::kIdle && all.watermark != kNoWatermark && all.watermark != kEndOfTime;
-  for (const std::string& warning :
-       time_warnings_.update({all.late_rows, all.ahead_rows, cause, is_idle,
-                              all.reason == HoldReason::kDisconnected ? all.partition : "", inferred_time},
-                             world_.clock->now_ns()))
+  for (const std::string& warning : time_warnings_.update(
+           {all.late_rows, all.ahead_rows, cause, is_idle, all.reason == HoldReason::kDisconnected ? all.partition : "",
+            inferred_time, options_.job.query != nullptr},
+           world_.clock->now_ns()))
     watch_.warn(warning);
 }
 

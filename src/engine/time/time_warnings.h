@@ -21,8 +21,9 @@ enum class LateCause {
 // `time` is the order of a window function that nothing declares to be event time. Unless it is empty, the result
 // says how to avoid that, and then gives the other advice.
 std::string with_inferred_time(const std::string& time, const std::string& advice);
-TimeAdvice late_rows_advice(uint64_t rows, LateCause cause, const std::string& inferred_time = "");
-TimeAdvice ahead_rows_advice(uint64_t rows);
+// With `is_sql`, the job was written in SQL, and so is the advice.
+TimeAdvice late_rows_advice(uint64_t rows, LateCause cause, bool is_sql, const std::string& inferred_time);
+TimeAdvice ahead_rows_advice(uint64_t rows, bool is_sql);
 
 // Gives the first warning of each kind at once, and a further one at most once a minute, if there are more such rows.
 class TimeWarnings {
@@ -33,6 +34,7 @@ class TimeWarnings {
     bool is_idle = false;                    // Time advances without rows.
     std::string disconnected = {};   // The partition that holds time back because its shipper is silent, if any.
     std::string inferred_time = {};  // See with_inferred_time().
+    bool is_sql = false;
   };
   std::vector<std::string> update(const Facts& facts, int64_t now_ns);  // Returns the warnings that are due.
 

@@ -142,8 +142,9 @@ JobDiagnosis Diagnostician::with_lost_rows(JobDiagnosis why) const {
     absl::StrAppend(&why.next, why.next.empty() ? "" : "; ", advice.next);
   };
   if (time.late_rows > 0)
-    add(late_rows_advice(time.late_rows, LateCause::kUnknown, shown_text(inferred_event_time(job_.text))));
-  if (time.ahead_rows > 0) add(ahead_rows_advice(time.ahead_rows));
+    add(late_rows_advice(time.late_rows, LateCause::kUnknown, !job_.sql.empty(),
+                         shown_text(inferred_event_time(job_.text))));
+  if (time.ahead_rows > 0) add(ahead_rows_advice(time.ahead_rows, !job_.sql.empty()));
   return why;
 }
 

@@ -1,5 +1,7 @@
 #include "plan/lowering/carried_partitions.h"
 
+#include "plan/lowering/join_notes.h"
+
 #include <algorithm>
 #include <functional>
 #include <map>
@@ -77,10 +79,11 @@ class PartitionPlanner {
       return;
     for (const GroupOutput clock : clocks)
       change(clock, [](OutputSpec& each) { each.clock.value().meets_other_clock = true; });
-    notes_.insert(absl::StrCat(
-        "the inputs of `", task.stages.at(0),
-        "` have separate clocks, so time keeps passing while one pauses, and rows that are written "
-        "in batches can be late; raise idle= (in SQL, idle_timeout) above the longest pause, or set it to off"));
+    notes_.insert(
+        absl::StrCat("the inputs of `", task.stages.at(0),
+                     "` have separate clocks, so time keeps passing while one pauses, and rows that are written "
+                     "in batches can be late; ",
+                     kRaiseIdle, " above the longest pause, or set it to off"));
   }
 
   bool is_live(GroupOutput output) const {

@@ -35,6 +35,7 @@
 #include "plan/lowering/cluster_options.h"
 #include "plan/lowering/finish_segment.h"
 #include "plan/lowering/isolation.h"
+#include "plan/lowering/join_notes.h"
 #include "plan/lowering/sort_choice.h"
 #include "plan/lowering/source_tasks.h"
 #include "plan/lowering/table_layouts.h"
@@ -93,6 +94,7 @@ class Planner {
     for (const Graph& each : plan_.segments) RS_RETURN_IF_ERROR(check_quarantining_tables(each));
     for (size_t i = 0; i < plan_.segments.size() && carries_partitions(); ++i)
       std::ranges::move(carry_partitions(&plan_.segments[i], older_times_[i]), std::back_inserter(plan_.notes));
+    quote_written_joins(job_, &plan_.notes);
     if (job_.rules().has_binary_rows)
       std::ranges::for_each(plan_.segments, [](Graph& each) { choose_table_layouts(&each); });
     if (wants_circuit_) form_circuits(options_, &plan_);
@@ -601,7 +603,7 @@ class Planner {
     link_senders(right, first_end(), output);
     if (facts.keeps_all_rows) planned().time.emplace_back("keeps all rows of each input until the other one ends");
     if (facts.keeps_all_rows && !logical_.input_of(node()).ends && !right_rows.ends && !node().output.has_weights)
-      plan_.notes.push_back("`" + stage.text + "` keeps all rows of two endless inputs; `within` would limit that");
+      plan_.notes.push_back(endless_join_note(stage));
     TimeFlow of_right = right.senders[0].time;
     for (const Sender& sender : right.senders) of_right.merge(sender.time);
     pipeline().senders[0].time.join(of_right);

@@ -127,6 +127,7 @@ class JobFollower {
     if (const auto holder = job_.find("held_by"); holder != job_.end() && text_in(*holder, "state") == "disconnected")
       facts.disconnected = text_in(*holder, "partition");
     if (facts.late_rows > 0) facts.inferred_time = facts_in(job_).inferred_time;
+    facts.is_sql = job_.contains("sql");
     for (const std::string& warning : time_warnings_.update(facts, now_ms * kMillisecond)) {
       progress_.clear();
       if (what_.display != nullptr) what_.display->clear();

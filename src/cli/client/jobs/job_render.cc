@@ -134,7 +134,8 @@ std::string omission_warnings(const Json& job) {
   const std::string advice =
       with_inferred_time(facts_in(job).inferred_time, "list them with " + late_rows_command(job));
   return missing_numbers_warning(number_in(job, "missing_numbers")) +
-         late_rows_warning(number_in(job, "late_rows"), advice) + ahead_rows_warning(number_in(job, "ahead_rows"));
+         late_rows_warning(number_in(job, "late_rows"), has(job, "sql"), advice) +
+         ahead_rows_warning(number_in(job, "ahead_rows"));
 }
 
 std::string output_text(const Json& job) {
