@@ -76,7 +76,9 @@ void Binder::add_view_sinks(bool stays_live) {
   const bool is_live = std::ranges::any_of(definitions_, is_live_view) ||
                        std::ranges::any_of(result_.sinks, [](const Sink& sink) { return sink.relation->is_live; });
   if (stays_live ? !has_view || !is_live : !has_view && result_.sinks.empty()) {
-    if (!has_view && !definitions_.empty()) warn("the script has no view to serve yet; write CREATE MATERIALIZED VIEW");
+    // A server may begin with tables alone, but the author of a plain view probably meant it to be served.
+    if (!has_view && std::ranges::contains(script_.statements, Statement::Kind::kView, &Statement::kind))
+      warn("the script has no view to serve yet; write CREATE MATERIALIZED VIEW");
     definitions_.push_back({std::string(views::kIdleView), source({.text = "range:idle"}, 0), false, 0, true});
   }
   for (const Definition& view : definitions_) {
