@@ -1403,6 +1403,7 @@ components:
         edges:
           type: array
           items: { type: object, required: [from, to], properties: { from: { type: string }, to: { type: string } } }
+        fill_rows: { type: integer, description: "the rows that a pending change has read from the job's states" }
     GraphNode:
       type: object
       required: [id, name, kind]
@@ -1416,7 +1417,8 @@ components:
         status: { type: string, description: "as in the parts of a job" }
         error: { type: string, description: "why it has failed, is down or has stopped" }
         cause: { type: string, description: "why it has any other status" }
-        rows: { type: integer, description: "if it is served, those that it has now; otherwise those that have passed since its tasks started" }
+        rows: { type: integer, description: "if it is served, those that it has now; otherwise all that it has read or written; of an alert, its messages" }
+        firing_keys: { type: integer, description: "of an alert: the keys that have fired and are not resolved" }
         rate: { type: number, description: "rows per second; of a view, changes" }
         lag_seconds: { type: number }
         behind_bytes: { type: integer, description: "input that it has yet to get" }

@@ -26,9 +26,12 @@ enum class PartState : uint8_t {
 };
 
 struct PartCount {
-  uint64_t rows = 0;          // That a source has read, or that a view or a sink has got, since their tasks started.
-  int64_t at_ns = 0;          // When they were counted, by the clock of one of those tasks.
-  uint64_t behind_bytes = 0;  // Input that it has yet to get.
+  uint64_t rows = 0;  // That a source has read in all, or that a view or a sink has got since its tasks started.
+  int64_t at_ns = 0;  // When they were counted, by the clock of one of those tasks.
+  uint64_t behind_bytes = 0;                 // Input that it has yet to get.
+  std::optional<uint64_t> total = {};        // The rows that a source has read or a sink has written, in all starts.
+  std::optional<uint32_t> firing_keys = {};  // Of an alert.
+  uint64_t fill_rows = 0;                    // Of a view: see ProcessReport. It is the same in all views.
   bool operator==(const PartCount&) const = default;
 };
 
@@ -46,7 +49,7 @@ struct PartStatus {
 
 template <class Fields>
 void fields_of(PartCount& count, Fields& f) {
-  f(count.rows, count.at_ns, count.behind_bytes);
+  f(count.rows, count.at_ns, count.behind_bytes, count.total, count.firing_keys, count.fill_rows);
 }
 template <class Fields>
 void fields_of(PartStatus& part, Fields& f) {

@@ -35,6 +35,8 @@ Json flows_json(const std::vector<PartFlow>& flows) {
   for (const PartFlow& flow : flows) {
     Json json = {{"behind_bytes", flow.behind_bytes}};
     if (flow.rows) json["rows"] = *flow.rows;
+    if (flow.firing_keys) json["firing_keys"] = *flow.firing_keys;
+    if (flow.fill_rows > 0) json["fill_rows"] = flow.fill_rows;
     if (flow.rate) json["rate"] = *flow.rate;
     list.push_back(std::move(json));
   }
@@ -48,6 +50,8 @@ std::vector<PartFlow> flows_in(const Json& list) {
     const auto has_number = [&json](const char* name) { return json.contains(name) && json[name].is_number(); };
     if (has_number("rows")) flow.rows = json["rows"].get<uint64_t>();
     if (has_number("behind_bytes")) flow.behind_bytes = json["behind_bytes"].get<uint64_t>();
+    if (has_number("firing_keys")) flow.firing_keys = json["firing_keys"].get<uint32_t>();
+    if (has_number("fill_rows")) flow.fill_rows = json["fill_rows"].get<uint64_t>();
     if (has_number("rate")) flow.rate = json["rate"].get<double>();
   }
   return flows;
@@ -71,7 +75,7 @@ std::vector<PartFlow> StatusFileWriter::measure(const std::vector<PartStatus>& p
       const double rate = static_cast<double>(now.rows - meter.last.rows) * kSecond / static_cast<double>(span_ns);
       meter = {now, std::round(rate * 10) / 10};
     }
-    flow = {now.rows, now.behind_bytes, meter.rate};
+    flow = {now.total, now.firing_keys, now.behind_bytes, now.fill_rows, meter.rate};
   }
   return flows;
 }

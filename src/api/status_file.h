@@ -19,8 +19,9 @@ constexpr char kStatusFileSuffix[] = ".status";
 Status replace_file(const std::string& path, std::string_view bytes, io::Directory* directory);
 
 struct PartFlow {
-  std::optional<uint64_t> rows = {};  // These are those of PartCount.
-  uint64_t behind_bytes = 0;
+  std::optional<uint64_t> rows = {};  // PartCount::total. The next three are those of PartCount too.
+  std::optional<uint32_t> firing_keys = {};
+  uint64_t behind_bytes = 0, fill_rows = 0;
   std::optional<double> rate = {};  // In rows per second. It is unset until they have been counted twice.
 };
 

@@ -94,8 +94,11 @@ JobParts parts_of_graph(const Graph& graph) {
                             task.sink->path.empty() ? "-" : task.sink->path);
     result.writers = groups.tasks(sinks_of_transaction(groups, group).back());
     if (const std::optional<uint32_t> gate = groups.gate_of(group)) {
-      if (const weighted::Alert* const alert = weighted::alert_of(groups.task(*gate)))
+      if (const weighted::Alert* const alert = weighted::alert_of(groups.task(*gate))) {
         result.name = sinks.add("alert", alert->name);
+        result.counts = counts_of_edges(groups, groups.edges_into(group));
+        result.is_alert = true;
+      }
       result.reporter = groups.tasks(*gate).front();
       result.place = static_cast<uint32_t>(groups.place_in_gate(group));
     }

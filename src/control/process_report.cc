@@ -52,7 +52,7 @@ void report_fields(char format, ProcessReport& report, Fields& f) {
   for (TaskFacts& task : report.tasks) f(task.symptoms.row_error);
   if (format < kPartsReportFormat) return;
   report.isolates_failures = true;
-  f(report.parts, report.fill);
+  f(report.parts, report.fill, report.fill_rows);
   for (TaskFacts& task : report.tasks)
     f(task.symptoms.inputs, task.symptoms.results, task.symptoms.busy_percent, task.outage, task.symptoms.backlog,
       task.counts);
@@ -78,7 +78,8 @@ void fields_of(JobParts::Source& source, Fields& f) {
 }
 template <class Fields>
 void fields_of(JobParts::Result& result, Fields& f) {
-  f(result.name, result.inputs, result.tasks, result.writers, result.reporter, result.place, result.counts);
+  f(result.name, result.inputs, result.tasks, result.writers, result.reporter, result.place, result.counts,
+    result.is_alert);
 }
 template <class Fields>
 void fields_of(JobParts& parts, Fields& f) {

@@ -55,6 +55,7 @@ struct JobParts {
     std::optional<TaskId> reporter = {};  // The task that has it in TaskSymptoms::results, at `place`.
     uint32_t place = 0;
     std::vector<Count> counts = {};  // Their sum is the number of rows that were sent to it.
+    bool is_alert = false;
     bool is_view() const { return writers.empty(); }
     bool operator==(const Result&) const = default;
   };
@@ -154,6 +155,7 @@ struct ProcessReport {
   bool isolates_failures = false;                      // See Graph.
   std::optional<JobParts> parts = {};   // In such a job, the processes of the pacer and of the views have it.
   std::optional<FillReport> fill = {};  // Only in such a job.
+  uint64_t fill_rows = 0;               // In such a job: what the fill of a pending update has read from its states.
   bool operator==(const ProcessReport&) const = default;
 };
 

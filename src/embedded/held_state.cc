@@ -131,6 +131,8 @@ StatusOr<bool> HeldState::is_ready_for_update() {
   return is_ready || (!held.update->fill().has_begun() && held.clock->now_ns() >= held.update_ns + kFillPatienceNs);
 }
 
+uint64_t HeldState::fill_rows() const { return parts_->update != nullptr ? parts_->update->fill().rows_read() : 0; }
+
 // The thread of the circuit makes its members leave the fill.
 void HeldState::cancel_update() {
   if (parts_->update == nullptr) return;

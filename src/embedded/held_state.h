@@ -36,6 +36,7 @@ class HeldState {
   // While the job runs, this begins the fill of its next update, if that can run beside it.
   Status begin_update(UpdatePlan plan, ScratchOptions scratch);
   StatusOr<bool> is_ready_for_update();  // See LiveUpdate::is_ready(). It is also true without such a fill.
+  uint64_t fill_rows() const;            // See LiveFill::rows_read(). It is zero without such a fill.
   void cancel_update();
 
   // The first makes the logs of the next layout durable, and returns its number. It sets LayoutMove::writer. The second

@@ -29,8 +29,9 @@ struct InputSymptoms {
 
 // One view, or one sink of a gate.
 struct ResultSymptoms {
-  std::string error = {};  // Why it has no result at present (R9, I1). It is empty if it has one.
-  bool is_filled = true;
+  std::string error = {};    // Why it has no result at present (R9, I1). It is empty if it has one.
+  bool is_filled = true;     // An alert is filled once it has counted its keys.
+  uint32_t firing_keys = 0;  // Of an alert.
   bool operator==(const ResultSymptoms&) const = default;
 };
 
@@ -72,7 +73,7 @@ void fields_of(InputSymptoms& input, Fields& f) {
 }
 template <class Fields>
 void fields_of(ResultSymptoms& result, Fields& f) {
-  f(result.error, result.is_filled);
+  f(result.error, result.is_filled, result.firing_keys);
 }
 template <class Fields>
 void fields_of(BacklogSymptoms& backlog, Fields& f) {

@@ -105,7 +105,7 @@ class Fill::Steps {
     return io::Wake::Kind::kAgain;
   }
 
-  uint64_t rows_read() const { return rows_read_ + served_.keys(); }
+  uint64_t rows_read() const { return rows_read_ + open_lines_ + served_.keys(); }
   const std::deque<MemberRead>& reads() const { return reads_; }
   bool can_run_beside() const { return can_run_beside_; }
   bool awaits_changes() const { return awaits_changes_; }
@@ -498,12 +498,16 @@ class Fill::Steps {
   }
 
   void add_rows_step(MemberRead read, std::function<Status(std::string)> take) {
-    const bool is_counted = reads_.emplace_back(std::move(read)).kind != MemberRead::Kind::kEntries;
-    steps_.emplace_back([this, is_counted, take = std::move(take)]() -> StatusOr<bool> {
+    const MemberRead::Kind kind = reads_.emplace_back(std::move(read)).kind;
+    steps_.emplace_back([this, kind, take = std::move(take)]() -> StatusOr<bool> {
       std::optional<MemberRows> rows = setup_.queue->take_rows();
       if (!rows) return absl::UnavailableError("the circuit is reading a state");
-      for (std::string& payload : rows->payloads) RS_RETURN_IF_ERROR(take(std::move(payload)));
-      if (rows->is_last && is_counted) rows_read_ += rows->keys;
+      for (std::string& payload : rows->payloads) {
+        if (kind == MemberRead::Kind::kLines) open_lines_ += static_cast<uint64_t>(std::ranges::count(payload, '\n'));
+        RS_RETURN_IF_ERROR(take(std::move(payload)));
+      }
+      if (rows->is_last) open_lines_ = 0;
+      if (rows->is_last && kind != MemberRead::Kind::kEntries) rows_read_ += rows->keys;
       return rows->is_last;
     });
   }
@@ -768,8 +772,8 @@ class Fill::Steps {
   ServedFill served_{&spool_};
   std::optional<KeptErrors> old_views_;  // It has their failed lines, and passes their rows to served_.
   std::deque<FillStep> steps_;
-  uint64_t rows_read_ = 0;
-  std::vector<size_t> repaired_views_;  // By place.
+  uint64_t rows_read_ = 0, open_lines_ = 0;  // Of the states that it has read whole, and of the present one.
+  std::vector<size_t> repaired_views_;       // By place.
   std::deque<MemberRead> reads_;
   CircuitChanges changes_;  // Of the present round.
   bool can_run_beside_ = true, awaits_changes_ = false;

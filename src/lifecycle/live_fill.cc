@@ -121,6 +121,7 @@ bool LiveFill::has_caught_up() {
 io::Wake LiveFill::step() {
   StatusOr<io::Wake::Kind> step = io::Wake::Kind::kIdle;
   if (fill_ && queue_.progress().status.ok()) step = fill_->step();
+  if (fill_) rows_read_.set(fill_->rows_read());
   if (!step.ok()) queue_.fail(step.status());
   const bool has_failed = !queue_.progress().status.ok();
   if (is_ready_.get() == 0 && (has_failed || has_caught_up())) {

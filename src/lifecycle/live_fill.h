@@ -2,7 +2,7 @@
 // if it can, and writes a snapshot that continues the circuit's log. The kept states pass to the next layout in memory.
 //
 // Threads: step() may have a thread of its own, and feed() belongs to that of the circuit. Any thread may ask
-// is_ready() and has_begun(). The other functions need both threads to have left it.
+// is_ready(), has_begun() and rows_read(). The other functions need both threads to have left it.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -57,6 +57,7 @@ class LiveFill {
   // True if the job should now drain, because the rest is little or does not shrink. An error is that of the fill.
   StatusOr<bool> is_ready() const;
   bool has_begun() const { return queue_.progress().has_begun; }  // The circuit has made its copies.
+  uint64_t rows_read() const { return rows_read_.get(); }         // See Fill.
 
   // Takes a step towards the end of the fill, from the states of the drained job, and changes neither their rows nor
   // their logs. It returns kIdle while it waits for a log. REQUIRES: `kept` has the circuit.
@@ -80,7 +81,7 @@ class LiveFill {
   std::optional<NextCircuit> next_circuit_;
   std::optional<Fill> fill_;
   std::optional<FillFeed> feed_;
-  Counter is_ready_;
+  Counter is_ready_, rows_read_;
   uint32_t large_rounds_ = 0;
   bool allows_indexes_ = false, has_drained_ = false, is_filled_ = false;
   std::optional<KeptTask> next_task_;

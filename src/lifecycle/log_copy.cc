@@ -152,7 +152,7 @@ StatusOr<std::vector<std::string>> without_positions(const std::vector<std::stri
     writer.source(logged.record);
   }
   const CountedRecord counted = history.counted.value_or(CountedRecord());
-  writer.counted({epoch, counted.tuples, counted.bytes});
+  writer.counted({epoch, counted.tuples, counted.bytes, counted.inputs});
   writer.end();
   return std::move(log.records);
 }

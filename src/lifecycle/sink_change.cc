@@ -13,6 +13,11 @@
 namespace rs {
 namespace {
 
+std::string label_of(const SinkSpecPhysical& sink) {
+  if (sink.path.empty()) return "standard output";
+  return "the sink " + (sink.mode == SinkMode::kToken ? sink.connector + ":" : "") + sink.path;
+}
+
 Status changed_sink(const std::string& before, const std::string& after) {
   const std::string why = absl::StrCat("the sink cannot change from `", before, "` to `", after, "`");
   if (!absl::StrContains(after, "postgres://")) return update_refused(why);
@@ -115,8 +120,8 @@ Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChang
       continue;
     }
     change->lines.push_back(
-        absl::StrCat("remove the sink `", old.id,
-                     is_written ? "`; its output stays as it is" : "`; its output will not be written"));
+        absl::StrCat("remove ", label_of(*old.spec),
+                     is_written ? "; its output stays as it is" : "; its output will not be written"));
   }
   for (const ComparedSink& sink : sinks) {
     const auto old = std::ranges::find(old_sinks, sink.id, &ComparedSink::id);
@@ -126,7 +131,7 @@ Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChang
     }
     if (old == old_sinks.end()) {
       const bool is_filled = GroupGraph(after.graph).gate_of(sink.group).has_value();
-      change->lines.push_back("add the sink `" + sink.id + "`, which gets " +
+      change->lines.push_back("add " + label_of(*sink.spec) + ", which gets " +
                               (is_filled ? "the whole result" : "only the rows from now on"));
       continue;
     }
@@ -163,10 +168,6 @@ void list_limits(const Graph& before, const Graph& after, std::vector<std::strin
   if (!before.source.skip_missing && after.source.skip_missing) lines->emplace_back("skip missing input");
 }
 
-std::string name_of_sink(const TaskSpec& task) {
-  const SinkSpecPhysical& sink = task.sink.value();
-  if (sink.path.empty()) return "standard output";
-  return "the sink " + (sink.mode == SinkMode::kToken ? sink.connector + ":" : "") + sink.path;
-}
+std::string name_of_sink(const TaskSpec& task) { return label_of(task.sink.value()); }
 
 }  // namespace rs

@@ -59,7 +59,10 @@ class ScriptGraph {
     for (const Relation& relation : catalog_.relations)
       if (!relation.is_index()) describe_relation(relation);
     if (objects.empty()) connect_all();
-    return {{"nodes", std::move(nodes_)}, {"edges", std::move(edges_)}};
+    Json graph = {{"nodes", std::move(nodes_)}, {"edges", std::move(edges_)}};
+    for (const PartFlow& flow : status_.flows)
+      if (flow.fill_rows > 0) graph["fill_rows"] = flow.fill_rows;
+    return graph;
   }
 
  private:
@@ -120,6 +123,7 @@ class ScriptGraph {
     if (!part.cause.empty()) (*node)[is_broken ? "error" : "cause"] = part.cause;
     if (part.lag_ms) (*node)["lag_seconds"] = static_cast<double>(*part.lag_ms) / 1000;
     if (flow.rows) (*node)["rows"] = *flow.rows;
+    if (flow.firing_keys) (*node)["firing_keys"] = *flow.firing_keys;
     if (flow.rate) (*node)["rate"] = *flow.rate;
     if (flow.behind_bytes > 0) (*node)["behind_bytes"] = flow.behind_bytes;
   }

@@ -142,6 +142,10 @@ std::optional<FillReport> InPlaceUpdate::report() const {
   return attempt_ != nullptr ? attempt_->report : std::nullopt;
 }
 
+uint64_t InPlaceUpdate::fill_rows() const {
+  return attempt_ != nullptr && attempt_->fill ? attempt_->fill->rows_read() : 0;
+}
+
 std::optional<Epoch> InPlaceUpdate::drained_epoch() const {
   const bool waits = attempt_ != nullptr && attempt_->spec == wanted_ && attempt_->has(FillReport::State::kCaughtUp) &&
                      !attempt_->kept;

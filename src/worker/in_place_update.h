@@ -38,6 +38,7 @@ class InPlaceUpdate final : public CircuitReader {
 
   bool is_active() const { return attempt_ != nullptr; }
   std::optional<FillReport> report() const;
+  uint64_t fill_rows() const;  // See ProcessReport.
   // Returns the last epoch once the process should stop its tasks, and pass their states to finish().
   std::optional<Epoch> drained_epoch() const;
   void finish(KeptLayout kept);

@@ -601,6 +601,7 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
   ProcessReport report = stopped_facts_.value_or(self_);
   report.state = state;
   report.fill = told_fill_;
+  report.fill_rows = in_place_ ? in_place_->fill_rows() : 0;
   if (stopped_facts_) return report;
   report.epoch = committed();
   report.stopped_behind = stopped_behind_;

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/time.h"
 #include "control/task_report.h"
+#include "embedded/held_state.h"
 #include "node/jobs/diagnosis.h"
 #include "node/jobs/job_answers.h"
 #include "plan/definition_facts.h"
@@ -24,6 +25,13 @@ class ReadyAnswer final : public JobOperation {
  private:
   const StatusOr<JobAnswer> answer_;
 };
+
+// The state of a server gives it its name, as it does to its database.
+std::string name_of_run(const RunOptions& options) {
+  if (!options.name.empty() || !options.state || options.view_directory.empty()) return options.name;
+  const std::string state = options.state_name.substr(0, options.state_name.find_last_not_of('/') + 1);
+  return state.substr(state.rfind('/') + 1);
+}
 
 TaskId result_sink_of(const Graph& graph) {
   const auto sink = std::ranges::find_if(
@@ -127,6 +135,7 @@ void LocalJob::report(const RunView& view, int64_t now_ns) {
       add_counters(TaskId(t), *segment.counters[t], now_ns, clock_.wall_ns(), &report);
       TaskFacts& facts = report.tasks.front();
       facts.symptoms.is_pacer &= i == 0;
+      if (all.processes.empty() && options_.held_state != nullptr) report.fill_rows = options_.held_state->fill_rows();
       if (const auto outage = segment.outages.find(TaskId(t)); outage != segment.outages.end()) {
         facts.outage = outage->second;
         report.failure = std::string(kServerWaitMark) + facts.outage;
@@ -177,14 +186,14 @@ JobAnswer LocalJob::answer(JobOrder::Kind kind) const {
   if (kind == JobOrder::Kind::kTasks) return tasks_answer(facts, kLocalJobId);
   JobAnswer answer = jobs_answer(facts, kLocalJobId);
   JobInfo& job = answer.jobs.at(0);
-  job.name = options_.name;
+  job.name = name_of_run(options_);
   job.sql = record_.sql;
   if (has_ended(record_.state)) job.why = diagnose({.job = job, .on_cluster = false});
   return answer;
 }
 
 Status LocalJob::check_name(const std::string& job) const {
-  return job.empty() || job == kLocalJobId || job == options_.name ? Ok() : no_job(job);
+  return job.empty() || job == kLocalJobId || job == name_of_run(options_) ? Ok() : no_job(job);
 }
 
 std::unique_ptr<JobOperation> LocalJob::begin(const JobOrder& order) {

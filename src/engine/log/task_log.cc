@@ -270,6 +270,8 @@ void SectionWriter::counted(const CountedRecord& record) {
   put_varint(&body, record.epoch.value);
   put_varint(&body, record.tuples);
   put_varint(&body, record.bytes);
+  for (const CountedRecord::Input& input : record.inputs)
+    for (const uint64_t number : {input.generation, input.tuples}) put_varint(&body, number);
   section(Section::kCounted, body);
 }
 void SectionWriter::snapshot_begin() {
@@ -505,7 +507,8 @@ class HistoryReader::Sections {
         return in.ok() && in.done();
       case Section::kCounted: {
         CountedRecord record{Epoch(in.varint()), in.varint(), in.varint()};
-        history_.counted = record;
+        while (in.ok() && !in.done()) record.inputs.push_back({in.varint(), in.varint()});
+        history_.counted = std::move(record);
         return in.ok() && in.done();
       }
       default:

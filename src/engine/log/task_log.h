@@ -95,6 +95,10 @@ struct SourceRecord {
 struct CountedRecord {  // of this source task, in all its lives
   Epoch epoch;          // up to its end
   uint64_t tuples = 0, bytes = 0;
+  struct Input {
+    uint64_t generation = 0, tuples = 0;
+  };
+  std::vector<Input> inputs = {};  // In a job that isolates failures: one for each slot (input_slots.h).
 };
 
 struct SnapshotRecord {

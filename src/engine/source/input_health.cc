@@ -85,6 +85,11 @@ void InputHealth::stop(const Failure& failure, int64_t now_ns) {
   }
 }
 
+uint64_t InputHealth::close_epoch() {
+  recorded_unfilled_ = unfilled_;
+  return lacking_inputs();
+}
+
 void InputHealth::note_outage(const std::string& cause) {
   if (separate_ == nullptr) symptoms_[0].outage = cause;
 }
@@ -118,6 +123,9 @@ void InputHealth::observe(int64_t now_ns, TaskCounters* counters) {
     symptoms.is_filled |=
         source_.is_input_done(input) || (separate_ != nullptr ? separate_->state_of(input).is_filled : is_all_filled);
     if (!symptoms.is_filled) unfilled_ |= bit_of(input);
+    const bool is_away = (!symptoms.stop.empty() || !symptoms.outage.empty()) && !source_.is_input_done(input);
+    if (is_current) interrupted_ &= ~bit_of(input);
+    if (is_away) interrupted_ |= bit_of(input);
     if (is_current && symptoms.outage.empty())
       symptoms.behind_since_ns.reset();
     else if (!symptoms.behind_since_ns)

@@ -30,14 +30,15 @@ class InputHealth {
   bool can_stop(const std::vector<Failure>& failures) const;  // If not, the job must fail.
   void stop(const Failure& failure, int64_t now_ns);          // Call it after the input has been reopened.
 
-  uint64_t close_epoch() { return recorded_unfilled_ = unfilled_; }  // Returns unfilled_inputs() for that epoch.
+  uint64_t close_epoch();  // Returns lacking_inputs() for that epoch.
 
   void note_outage(const std::string& cause);  // Of a job with one input.
   void note_rows(size_t input, int64_t now_ns) { symptoms_[input].rows_ns = now_ns; }
   // Lets the inputs continue whose time has come, and returns the next such time, or kNever.
   int64_t retry(int64_t now_ns);
-  void observe(int64_t now_ns, TaskCounters* counters);   // Call it after each poll.
-  uint64_t unfilled_inputs() const { return unfilled_; }  // A bit for each.
+  void observe(int64_t now_ns, TaskCounters* counters);  // Call it after each poll.
+  // A bit for each that is unfilled, or has not been read to its end since it stopped or could not be reached (I4).
+  uint64_t lacking_inputs() const { return unfilled_ | interrupted_; }
 
  private:
   struct Retry {
@@ -53,7 +54,7 @@ class InputHealth {
   const std::function<void(const std::string&)> note_;
   std::vector<SymptomGauge::Input> symptoms_;
   std::vector<Retry> retries_;
-  uint64_t unfilled_ = UINT64_MAX, recorded_unfilled_ = UINT64_MAX;
+  uint64_t unfilled_ = UINT64_MAX, recorded_unfilled_ = UINT64_MAX, interrupted_ = 0;
 };
 
 }  // namespace rs

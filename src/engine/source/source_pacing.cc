@@ -53,7 +53,7 @@ Status SourceTask::pace(io::Wake* wake) {
 
 // Each incarnation finds out anew, and then needs an epoch to say so (V3).
 void SourceTask::note_fill(Epoch open) {
-  if (health_) observe_inputs(open);
+  health_ ? observe_inputs(open) : observe_outage(open);
   for (size_t input = 0; reports_caught_up_ && input < graph_.inputs(); ++input)
     if (source_->is_current(input)) current_inputs_[open] |= uint64_t{1} << input;
   if (filled_in_ || !source_->is_filled()) return;
@@ -219,7 +219,7 @@ void SourceTask::close_epoch() {
   schedule_.rests_until_ns = 0;
   closing_ = {pacer_->close(world_.clock->wall_ns(), splits_left), time_.done_inputs()};
   closing_->record.position = source_->position();
-  if (health_) unfilled_inputs_[closing_->record.epoch] = health_->close_epoch();
+  if (health_) lacking_inputs_[closing_->record.epoch] = health_->close_epoch();
   if (world_.key_filters != nullptr)
     world_.key_filters->note_ended_inputs(closing_->done_inputs, closing_->record.epoch);
 }

@@ -1,5 +1,5 @@
-// The part of a source task that stops one input while the others go on (I3), and tells the views which inputs are not
-// filled (I4). Only the single source task of a job that isolates failures does so.
+// The part of a source task that stops one input while the others go on (I3), and tells the views and gates which
+// inputs they lack (I4). Only the single source task of a job that isolates failures can stop one.
 #include <algorithm>
 #include <utility>
 
@@ -76,29 +76,43 @@ Status SourceTask::discard_open_splits(uint64_t inputs) {
   partitions_ended_ = false;
   Draft& draft = drafts_[open];
   std::erase_if(draft.done, [&numbers](const Split& split) { return numbers.contains(split.number); });
-  std::erase_if(draft.input_tuples, [inputs](const auto& each) { return (inputs >> each.first & 1) != 0; });
+  for (auto* const counts : {&draft.input_tuples, &draft.new_tuples})
+    std::erase_if(*counts, [inputs](const auto& each) { return (inputs >> each.first & 1) != 0; });
   draft.tuples = draft.bytes = 0;
   for (const auto& [input, tuples] : draft.input_tuples) draft.tuples += tuples;
   for (const Split& split : draft.done) draft.bytes += split.end - split.begin;
   counters_.tuples_in.set(tuples_ended_ + draft.tuples);
   counters_.bytes_in.set(bytes_ended_ + draft.bytes);
+  for (size_t input = 0; input < graph_.inputs(); ++input)
+    if ((inputs >> input & 1) != 0)
+      counters_.outputs.at(spec().outputs.size() + input).tuples.set(input_tuples_ended_[input]);
   counters_.discards.add(1);
   return time_.rewind(recorded_, inputs);
 }
 
 void SourceTask::observe_inputs(Epoch open) {
-  const uint64_t unfilled = health_->unfilled_inputs();
+  const uint64_t lacking = health_->lacking_inputs();
   health_->observe(world_.clock->now_ns(), &counters_);
-  if (filled_in_ && health_->unfilled_inputs() != unfilled) input_filled_in_ = open;
+  if (filled_in_ && health_->lacking_inputs() != lacking) input_filled_in_ = open;
+}
+
+// A job that does not isolate failures knows only that some server is away, so all its inputs count as lacking.
+void SourceTask::observe_outage(Epoch open) {
+  if (!is_interrupted_ && !has_outage_) return;
+  bool is_current = !has_outage_;
+  for (size_t input = 0; input < graph_.inputs(); ++input) is_current &= source_->is_current(input);
+  is_interrupted_ = !is_current;
+  if (is_current) resumed_in_ = input_filled_in_ = open;
 }
 
 // Nothing is known about the epochs of an earlier incarnation.
 void SourceTask::report_lack(Epoch epoch) {
-  const auto noted = unfilled_inputs_.extract(epoch);
-  const uint64_t unfilled = noted ? noted.mapped() : UINT64_MAX;
-  if (unfilled == 0) return;
+  const auto noted = lacking_inputs_.extract(epoch);
+  const bool lacks_all = health_ || is_interrupted_ || epoch < resumed_in_;
+  const uint64_t lacking = noted ? noted.mapped() : lacks_all ? UINT64_MAX : 0;
+  if (lacking == 0) return;
   std::vector<bool> outputs;
-  for (const OutputSpec& output : spec().outputs) outputs.push_back((unfilled >> output.input & 1) != 0);
+  for (const OutputSpec& output : spec().outputs) outputs.push_back((lacking >> output.input & 1) != 0);
   outbox_.note_lack(epoch, std::move(outputs));
 }
 }  // namespace rs

@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/variants.h"
 #include "engine/log/log_progress.h"
+#include "engine/source/input_slots.h"
 #include "engine/source/joined_position.h"
 #include "engine/spill/scratch.h"
 #include "format/binary_input.h"
@@ -40,6 +41,7 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
           .waits =
               [this](const std::string& cause) {
                 if (health_) health_->note_outage(cause);
+                has_outage_ = !cause.empty() && awaits_input(graph_);
                 world_.events->task_waits_for_server(id_, cause);
               },
           .schedule = world.rests ? &schedule_ : nullptr,
@@ -111,6 +113,9 @@ Status SourceTask::recover(LogContents&& contents) {
 void SourceTask::restore_counts(const TaskHistory& history) {
   const CountedRecord counted = history.counted.value_or(CountedRecord{});
   count_earlier(counted.tuples, counted.bytes);
+  for (size_t slot = 0; slot < std::min<size_t>(counted.inputs.size(), graph_.inputs()); ++slot)
+    if (counted.inputs[slot].generation == generation_of_slot(graph_, slot))
+      count_earlier_of_input(slot, counted.inputs[slot].tuples);
   for (const auto& [epoch, logged] : recorded_) {
     if (traits_.resends || epoch <= counted.epoch || broken(Variant::kLostCountsStayLost)) continue;
     std::ranges::copy(fetched_runs(logged.record.shares[0].splits), std::back_inserter(uncounted_));
@@ -131,6 +136,7 @@ bool SourceTask::count_again() {
     // Only people want the number: a file that is gone stops the job where its lines are needed, not here.
     source_->read(split, Source::Purpose::kCount, count).IgnoreError();
     count_earlier(tuples, split.end - split.begin);
+    if (source_->backfill_of(split) == 0) count_earlier_of_input(time_.input_of(split), tuples);
     source_->release(split);
   }
   return true;
@@ -142,6 +148,12 @@ void SourceTask::count_earlier(uint64_t tuples, uint64_t bytes) {
   for (Counter* counter : {&counters_.bytes_in, &counters_.bytes_before}) counter->add(bytes);
   tuples_ended_ += tuples;
   bytes_ended_ += bytes;
+}
+
+void SourceTask::count_earlier_of_input(size_t input, uint64_t tuples) {
+  if (!health_) return;
+  counters_.outputs.at(spec().outputs.size() + input).tuples.add(tuples);
+  input_tuples_ended_[input] += tuples;
 }
 
 // All receivers said what they have: what they lack of the recorded epochs is made again when they ask.
@@ -156,7 +168,7 @@ void SourceTask::outbox_base(Epoch base) {
 
 void SourceTask::close_outbox(const SourceRecord& record) {
   report_caught_up(record);
-  if (health_) report_lack(record.epoch);
+  report_lack(record.epoch);
   outbox_.close(record.epoch, record.shares[0].final, record.time_ns, time_.output_watermarks(record),
                 SourceTime::output_statuses(record));
   outbox_.release(record.epoch);
@@ -322,7 +334,9 @@ void SourceTask::count_processed(const Dealt& dealt, uint64_t tuples) {
   draft.done.push_back(split);
   if (health_) {
     draft.input_tuples[time_.input_of(split)] += tuples;
-    counters_.outputs.at(spec().outputs.size() + time_.input_of(split)).tuples.add(tuples);
+    const uint64_t new_tuples = source_->backfill_of(split) == 0 ? tuples : 0;
+    draft.new_tuples[time_.input_of(split)] += new_tuples;
+    counters_.outputs.at(spec().outputs.size() + time_.input_of(split)).tuples.add(new_tuples);
     health_->note_rows(time_.input_of(split), world_.clock->now_ns());
   }
   if (!pacer_ || epoch != pacer_->open() || !lanes_.pipeline(lanes_.lane_of(split)).carries_partitions()) return;
@@ -435,6 +449,7 @@ Status SourceTask::finish_epochs() {
     close_outbox(record);
     tuples_ended_ += drafts_[epoch].tuples;
     bytes_ended_ += drafts_[epoch].bytes;
+    for (const auto& [input, tuples] : drafts_[epoch].new_tuples) input_tuples_ended_[input] += tuples;
     drafts_.erase(epoch);
     ended_ = epoch;
     if (!count_due_ns_) count_due_ns_ = world_.clock->now_ns() + kCountDelayNs;
@@ -448,7 +463,10 @@ void SourceTask::log_count() {
   RS_CHECK(count_due_ns_.has_value(), "an epoch has ended since the last count");
   count_due_ns_.reset();
   SectionWriter counted(log_.get());
-  counted.counted({ended_, tuples_ended_, bytes_ended_});
+  CountedRecord record{ended_, tuples_ended_, bytes_ended_};
+  for (size_t slot = 0; health_ && slot < graph_.inputs(); ++slot)
+    record.inputs.push_back({generation_of_slot(graph_, slot), input_tuples_ended_[slot]});
+  counted.counted(record);
   const uint64_t position = counted.end();
   const auto next = recorded_.find(ended_.next());
   counted_.push_back({position, next == recorded_.end() ? position : next->second.position});

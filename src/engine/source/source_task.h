@@ -43,6 +43,7 @@ class SourceTask : public Task, ChunkSink {
     std::vector<OutputFilter> filters;
     std::set<size_t> begun_inputs;
     std::map<size_t, uint64_t> input_tuples;  // They are counted only if the job isolates failures.
+    std::map<size_t, uint64_t> new_tuples;    // The same, without those that a backfill reads again.
   };
   struct LoggedCount {
     uint64_t position = 0;
@@ -77,6 +78,7 @@ class SourceTask : public Task, ChunkSink {
   Status pace(io::Wake* wake);
   void report_caught_up(const SourceRecord& record);
   void note_fill(Epoch open);
+  void observe_outage(Epoch open);
   bool needs_epoch(Epoch open) const { return open == filled_in_ || open == input_filled_in_; }  // To say so.
   void report_symptoms(IntakeLimit limit, int64_t now_ns);
   Status take_lines(int64_t now_ns, io::Wake* wake);
@@ -159,6 +161,7 @@ class SourceTask : public Task, ChunkSink {
   bool count_again();
   void log_count();
   void count_earlier(uint64_t tuples, uint64_t bytes);
+  void count_earlier_of_input(size_t input, uint64_t tuples);
   bool is_pacer() const { return graph_.sources[0] == id_; }
   void acknowledge_source(Epoch epoch);
   Epoch oldest_needed() const;
@@ -195,8 +198,11 @@ class SourceTask : public Task, ChunkSink {
   size_t next_reader_ = 0;  // While the job keeps up with its input, the source tasks get splits in turn.
 
   std::vector<InputHealth::Failure> failures_;  // No input is taken until their inputs have been stopped.
-  std::map<Epoch, uint64_t> unfilled_inputs_;   // For each epoch of this incarnation that the outbox has not closed.
-  Epoch input_filled_in_;                       // The last epoch in which a single input was filled after the job.
+  std::map<Epoch, uint64_t> lacking_inputs_;    // For each epoch of this incarnation that the outbox has not closed.
+  Epoch input_filled_in_;  // The last epoch in which the lack of input changed after the job's fill.
+  // Without health_: a server is away; the input has not been read to its end since; and the epoch in which it was.
+  bool has_outage_ = false, is_interrupted_ = false;
+  Epoch resumed_in_;
   bool ends_for_good_ = false;
 
   // With a partitioned source.
@@ -214,10 +220,11 @@ class SourceTask : public Task, ChunkSink {
   Epoch told_source_;            // The connector knows that all splits up to here are acknowledged.
   std::optional<std::pair<Epoch, uint64_t>> recording_;  // record on its way to the disk
   uint64_t tuples_ended_ = 0, bytes_ended_ = 0;          // of all epochs up to ended_, for people
-  uint64_t resent_tuples_ = 0, resent_bytes_ = 0;        // that skip_recorded() consumed in this life
-  std::deque<LoggedCount> counted_ = {LoggedCount{}};    // the last durable one, then the newer ones
-  std::optional<int64_t> count_due_ns_;                  // Set while the count of an ended epoch is not logged.
-  std::deque<Split> uncounted_;                          // recorded input whose count was lost in a crash
+  std::vector<uint64_t> input_tuples_ended_ = std::vector<uint64_t>(graph_.inputs());  // The same, with health_.
+  uint64_t resent_tuples_ = 0, resent_bytes_ = 0;      // that skip_recorded() consumed in this life
+  std::deque<LoggedCount> counted_ = {LoggedCount{}};  // the last durable one, then the newer ones
+  std::optional<int64_t> count_due_ns_;                // Set while the count of an ended epoch is not logged.
+  std::deque<Split> uncounted_;                        // recorded input whose count was lost in a crash
   ConnectionId pacer_connection_ = 0;
   uint64_t dials_ = 0;
   Incarnation pacer_incarnation_;

@@ -30,6 +30,7 @@ class PartJudge {
   uint32_t busy_percent_of(const JobParts::Result& view) const;
   bool add_sources(const JobParts::Result& result, PartStatus* part) const;
   std::optional<PartCount> count_of_part(const std::vector<JobParts::Count>& counts, uint64_t inputs) const;
+  std::optional<PartCount> count_of_result(const JobParts::Result& result) const;
 
   const JobParts& plan_;
   std::map<TaskId, const TaskFacts*> tasks_;  // Those that run.
@@ -37,6 +38,7 @@ class PartJudge {
   std::map<TaskId, uint32_t> views_after_;    // The number of views that share each task.
   const TaskSymptoms* pacer_ = nullptr;       // Null if its last report may be outdated.
   std::string hold_;                          // Why no result advances. It is empty if they do.
+  uint64_t fill_rows_ = 0;
 };
 
 PartJudge::PartJudge(const JobParts& plan, const std::vector<const ProcessReport*>& reports,
@@ -49,6 +51,7 @@ PartJudge::PartJudge(const JobParts& plan, const std::vector<const ProcessReport
         tasks_.emplace(task.task, &task);
         counted_ns_.emplace(task.task, report->metrics ? report->metrics->at_ns : 0);
       }
+  for (const ProcessReport* report : reports) fill_rows_ += report != nullptr ? report->fill_rows : 0;
   if (tasks_.contains(plan.pacer) && (!stall || stall->cause != JobCause::kMissingNode))
     pacer_ = &tasks_.at(plan.pacer)->symptoms;
   if (stall)
@@ -76,12 +79,14 @@ PartStatus PartJudge::source(const JobParts::Source& source) const {
                           : !input->outage.empty()                                               ? kDown
                           : input->quiet_ms >= kNoticeableMs && input->behind_ms < kNoticeableMs ? kQuiet
                                                                                                  : kReading;
+  std::optional<PartCount> count = count_of_part(source.counts, uint64_t{1} << source.slot);
+  if (count) count->total = count->rows;
   return {.kind = PartKind::kSource,
           .name = source.name,
           .status = state,
           .cause = cause_line(state == kStopped ? input->stop : input->outage),
           .lag_ms = input->behind_ms,
-          .count = count_of_part(source.counts, uint64_t{1} << source.slot)};
+          .count = count};
 }
 
 std::optional<PartCount> PartJudge::count_of_part(const std::vector<JobParts::Count>& counts, uint64_t inputs) const {
@@ -96,6 +101,24 @@ std::optional<PartCount> PartJudge::count_of_part(const std::vector<JobParts::Co
     if (const InputSymptoms* const input = input_at(each.slot); input != nullptr && (inputs >> each.slot & 1) != 0)
       sum.behind_bytes += input->lag_bytes;
   return sum;
+}
+
+std::optional<PartCount> PartJudge::count_of_result(const JobParts::Result& result) const {
+  std::optional<PartCount> count = count_of_part(result.counts, result.inputs);
+  if (!count) return count;
+  if (const ResultSymptoms* const own = symptoms_of(result); result.is_alert && own != nullptr && own->is_filled)
+    count->firing_keys = own->firing_keys;
+  if (result.is_view()) count->fill_rows = fill_rows_;
+  // The sinks of one transaction have one writer, which does not tell their rows apart.
+  const bool has_own_writers = std::ranges::count(plan_.results, result.writers, &JobParts::Result::writers) == 1;
+  if (result.is_view() || !has_own_writers) return count;
+  uint64_t written = 0;
+  for (const TaskId writer : result.writers) {
+    if (facts_of_task(writer) == nullptr) return count;
+    written += facts_of_task(writer)->tuples_out;
+  }
+  count->total = written;
+  return count;
 }
 
 const ResultSymptoms* PartJudge::symptoms_of(const JobParts::Result& result) const {
@@ -144,7 +167,7 @@ bool PartJudge::add_sources(const JobParts::Result& result, PartStatus* part) co
 PartStatus PartJudge::result(const JobParts::Result& result) const {
   using enum PartState;
   PartStatus part{.kind = result.is_view() ? PartKind::kView : PartKind::kSink, .name = result.name, .cause = hold_};
-  part.count = count_of_part(result.counts, result.inputs);
+  part.count = count_of_result(result);
   const ResultSymptoms* const own = symptoms_of(result);
   bool is_filled = add_sources(result, &part);
   if (result.is_view()) {

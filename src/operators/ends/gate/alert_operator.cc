@@ -30,6 +30,13 @@ class AlertOperator final : public GateOperator {
     for (const std::string& name : alert_.key) key_readers_.emplace_back(JsonPath{{name}});
   }
 
+  std::vector<ResultSymptoms> results() const override {
+    std::vector<ResultSymptoms> own = GateOperator::results();
+    own.at(0).is_filled = firing_keys_.has_value();
+    own.at(0).firing_keys = firing_keys_.value_or(0);
+    return own;
+  }
+
  private:
   // The value of a key is its phase, the time at which it appeared, and its last row. The numbers are stored.
   enum class Phase : uint8_t { kAbsent, kPending, kFiring };
@@ -47,10 +54,12 @@ class AlertOperator final : public GateOperator {
   Deadline next_deadline(const TimeProgress&) override { return is_silent_ ? Deadline() : Deadline{keys().next_due()}; }
 
   // The alert is silent until the job has read the input that it found at its start. Otherwise the keys of a new result
-  // would come and go with its history, and after a restart the clock would overtake the unread rows.
+  // would come and go with its history, and after a restart the clock would overtake the unread rows. So would it while
+  // an input has stopped or is down.
   Steps apply_epoch() override {
     const Status error = first_error();
     if (closed_.final) fail(error);
+    if (!firing_keys_) co_await count_firing_keys();
     const bool is_fill = (input_.controls() & kHold) != 0;
     if (is_fill) co_await forget_rows();
     co_await update_groups();
@@ -61,6 +70,18 @@ class AlertOperator final : public GateOperator {
       settle(std::string(due->key.bytes), decoded(due->value));
       co_await pause();
     }
+  }
+
+  Steps count_firing_keys() {
+    uint32_t count = 0;
+    for (bool is_done = keys().keys() == 0; !is_done;) {
+      const StatusOr<bool> step = keys().scan_step(
+          [&count](const StateStore::Entry& entry) { count += decoded(entry.value).phase == Phase::kFiring ? 1 : 0; });
+      fail(step.status());
+      is_done = step.value_or(true);
+      co_await pause_after_scan_step();
+    }
+    firing_keys_ = count;
   }
 
   Steps forget_rows() {
@@ -130,7 +151,10 @@ class AlertOperator final : public GateOperator {
   void settle(const std::string& key, KeyState state) {
     cursor_.seek(Group(kRowsGroup), key);
     if (!cursor_.is_valid() || !cursor_.row().starts_with(key)) {
-      if (state.phase == Phase::kFiring) emit_message(key, "resolved", state.members);
+      if (state.phase == Phase::kFiring) {
+        --firing_keys_.value();
+        emit_message(key, "resolved", state.members);
+      }
       return erase_value(Values::kCurrent, Group(key));
     }
     state.members = cursor_.row().substr(key.size());
@@ -139,6 +163,7 @@ class AlertOperator final : public GateOperator {
     const int64_t firing_micros = state.since_micros + alert_.delay_micros;
     if (state.phase == Phase::kPending && firing_micros <= now_micros()) {
       state.phase = Phase::kFiring;
+      ++firing_keys_.value();
       emit_message(key, "firing", state.members);
     }
     put_sortable(state.since_micros, &value_.assign(1, static_cast<char>(state.phase)));
@@ -169,6 +194,7 @@ class AlertOperator final : public GateOperator {
   Cursor cursor_;
   rows::Arena arena_;
   std::string values_, row_, value_;
+  std::optional<uint32_t> firing_keys_;  // The first epoch of each incarnation counts them.
   bool is_silent_ = true;  // In the last epoch. Each incarnation begins with one, so it need not be stored.
 };
 

@@ -16,7 +16,7 @@ class GateOperator : public WeightedOperator {
       : WeightedOperator(EpochInput::Order::kArrival, context), gate_(gate) {}
 
   std::string row_error() const final;
-  std::vector<ResultSymptoms> results() const final;
+  std::vector<ResultSymptoms> results() const override;
 
  protected:
   Status first_error() const;  // Of the rows on their way to any of its sinks.
