@@ -4,11 +4,11 @@ import { test } from "node:test";
 
 import type { Cells, RowColumn, RowTable } from "../src/api/rows";
 import type { GraphNode } from "../src/api/views";
-import { categories, parseTime, proposeKind, timeSeries } from "../src/charts/shape";
+import { categories, endsUnfinished, parseTime, proposeKind, timeSeries } from "../src/charts/shape";
 import { place } from "../src/components/layout";
 import { chartsIn } from "../src/dashboards/store";
 import { exactFigure } from "../src/format";
-import { asReplacement, changeIn, chartQueryOf, createdView, dropOf, proposeName, unservedInput } from "../src/views/statements";
+import { asReplacement, changeIn, chartQueryOf, createdView, dropOf, nodeAt, pathOf, proposeName, unservedInput } from "../src/views/statements";
 
 function table(types: RowColumn["type"][], rows: Cells[]): RowTable {
   return { format: "columns", columns: types.map((type, i) => ({ name: `c${i}`, type })), rows, more: false };
@@ -37,6 +37,12 @@ void test("texts, and numbers that act as keys, tell lines apart", () => {
   assert.deepEqual(timeSeries(table(["time", "number", "number"], rows.slice(1)), 8).series.map(({ label }) => label), ["c1", "c2"]);
 });
 
+void test("the last period is unfinished until it has passed", () => {
+  assert.deepEqual([102.5, 103.1, 104].map((now) => endsUnfinished([100, 101, 102], now)), [true, true, false]);
+  assert.deepEqual([170, 190].map((now) => endsUnfinished([0, 60, 120], now)), [true, false]);
+  assert.deepEqual([[102], [100.5, 101.5, 102.25], [500, 501]].map((time) => endsUnfinished(time, 102.5)), [false, false, false]);
+});
+
 void test("a bar is named by the columns that are not numbers, or by the first", () => {
   assert.deepEqual(categories(table(["number", "text"], [["-2", null]])), { measures: ["c0"], bars: [{ label: "null", values: [-2] }] });
   assert.deepEqual(categories(table(["number", "number"], [["404", "3"]])), { measures: ["c1"], bars: [{ label: "404", values: [3] }] });
@@ -62,6 +68,19 @@ void test("a query needs a view if it reads rows that are not kept", () => {
   const nodes: GraphNode[] = [{ id: "1", name: "orders", kind: "table" }, { id: "2", name: "spend", kind: "materialized view" }];
   const queries = ["FROM spend JOIN Orders USING (id)", "FROM tumble(orders, ts, x)", "FROM 'json:x'", "SELECT orders, extract(day FROM orders) FROM spend"];
   assert.deepEqual(queries.map((query) => unservedInput(query, nodes)), ["orders", "orders", "'json:x'", undefined]);
+});
+
+void test("a change after a query gets a plan too", () => {
+  assert.deepEqual(["SELECT 1; DROP VIEW v", "SELECT '; drop'"].map(changeIn), ["SELECT 1; DROP VIEW v", undefined]);
+});
+
+void test("names are found in any case and with quotes, and each node has a path of its own", () => {
+  const kinds = [["table", "Orders"], ["alert", "late"], ["materialized view", "Late"]];
+  const nodes: GraphNode[] = kinds.map(([kind = "", name = ""]) => ({ id: `${kind}:${name}`, name, kind }));
+  assert.deepEqual(nodes.map((node) => nodeAt(pathOf(node, nodes), nodes)), nodes);
+  assert.deepEqual(["FROM orders", "FROM late"].map((query) => unservedInput(query, nodes)), ["orders", undefined]);
+  assert.equal(proposeName("SELECT 1 AS late FROM t", ["Late"]), "late_2");
+  assert.equal(createdView('CREATE VIEW "a""b" AS FROM t'), 'a"b');
 });
 
 void test("a dashboard of another client is read as far as it makes sense", () => {

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
+import * as alerting from "./alerting";
 import * as acting from "./acting";
 import { completesColumnsAndPreviewsAnAggregate } from "./editing";
 import { readsAndSearchesTheManual } from "./manual";
@@ -35,6 +36,7 @@ const STEPS = [
   watching.showsARunInOneProcess,
   serving.chartsAQueryAndSurvivesAKill,
   serving.showsAndChangesThirtyViews,
+  alerting.showsAnAlertAndAnUnfinishedSecond,
 ];
 
 const { values: options } = parseArgs({

@@ -62,6 +62,15 @@ async function chartsBarsAndANumber({ shoot }: Context, page: Page) {
   await addToDashboard(page, "Total", MARKUP);
 }
 
+/** Reverses the first charts of a dashboard, as another user might. */
+async function reverseCharts(server: Server, dashboard: string, count: number) {
+  const url = new URL(`/api/v1/jobs/shop/dashboards/${encodeURIComponent(dashboard)}`, server.link);
+  const headers = { Authorization: `Bearer ${new URL(server.url).password}`, "Content-Type": "application/json" };
+  const { document } = (await (await fetch(url, { headers })).json()) as { document: { charts: unknown[] } };
+  document.charts.unshift(...document.charts.splice(0, count).reverse());
+  assert((await fetch(url, { method: "PUT", headers, body: JSON.stringify({ document }) })).ok);
+}
+
 export const chartsAQueryAndSurvivesAKill = (context: Context) =>
   withServer(context, "shop", TABLE, async (server, page) => {
     const { cluster, browser, faults, shoot } = context;
@@ -101,6 +110,8 @@ export const chartsAQueryAndSurvivesAKill = (context: Context) =>
     // The owner's login has survived too.
     await button(page, "Edit").click();
     await button(card(page, "Total"), "Remove chart").click();
+    await reverseCharts(server, MARKUP, 2);
+    await holds(page.locator(".tile h2"), ["Total", "Revenue", MARKUP]);
     await button(page, "Remove").click();
     await holds(page.locator(".tile h2"), ["Revenue", MARKUP]);
     await button(page, "Delete dashboard").click();
@@ -173,10 +184,11 @@ async function appliesAndShowsTheFill({ shoot }: Context, page: Page) {
   await page.route("**/graph", async (route) => {
     const { nodes, edges } = (await (await route.fetch()).json()) as ViewGraph;
     const filling = nodes.map((node) => (node.name === "broken" ? { ...node, rebuilding: { rows: 1200 }, behind_bytes: left } : node));
-    await route.fulfill({ json: { nodes: filling, edges } });
+    await route.fulfill({ json: { nodes: filling, edges, fill_rows: 5000 } });
   });
   await button(page, "Apply change").click();
   await see(page, "Filling broken: 1,200 rows so far, 4 MB of input left");
+  await see(page, "Reading what the job has kept: 5,000 rows so far");
   left = 1_000_000;
   await page.locator("progress[value='3000000'][max='4000000']").waitFor();
   await shoot("fill", page);

@@ -10,6 +10,8 @@ export interface RowColumn {
 export type Cells = (string | null)[];
 
 export interface RowTable {
+  /** When a live query was sent, in Unix seconds. */
+  askedAt?: number;
   format: "columns" | "json" | "lines";
   columns: RowColumn[];
   /** Oldest first. */

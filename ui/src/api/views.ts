@@ -21,6 +21,7 @@ export interface GraphNode {
   error?: string;
   cause?: string;
   rows?: number;
+  firing_keys?: number;
   rate?: number;
   lag_seconds?: number;
   behind_bytes?: number;
@@ -30,6 +31,8 @@ export interface GraphNode {
 export interface ViewGraph {
   nodes: GraphNode[];
   edges: { from: string; to: string }[];
+  /** The rows that a pending change has read from the job's states. */
+  fill_rows?: number;
 }
 
 interface QueryTable extends RowTable {
@@ -58,8 +61,9 @@ export async function runQuery(job: string, text: string, signal: AbortSignal): 
   if (openQueries < MOST_OPEN_QUERIES) openQueries++;
   else await new Promise<void>((resolve) => waitingQueries.push(resolve));
   try {
+    const askedAt = Date.now() / 1000;
     const table = await post<QueryTable>(route`/jobs/${job}/query`, { text, rows: MOST_ROWS }, signal);
-    return { ...table, columns: table.columns.map(({ name, type, kind }) => ({ name, type: kind === "time" ? kind : type })) };
+    return { ...table, askedAt, columns: table.columns.map(({ name, type, kind }) => ({ name, type: kind === "time" ? kind : type })) };
   } finally {
     const next = waitingQueries.shift();
     if (next) next();

@@ -6,14 +6,16 @@ import { Legend, Plot, SERIES_COLORS, Swatch } from "../components/chart";
 import { Empty } from "../components/notice";
 import { compact, count, dateTime, exactFigure, figure, UNKNOWN } from "../format";
 import { RowsTable } from "../job/rows";
-import { canDraw, categories, type ChartKind, timeSeries } from "./shape";
+import { canDraw, categories, type ChartKind, endsUnfinished, timeSeries } from "./shape";
 
 const MOST_BARS = 50;
 
 function OverTime({ table, kind, height }: { table: RowTable; kind: "values" | "bars"; height: number }) {
   const [cursor, setCursor] = useState<number>();
   const { time, series, total } = useMemo(() => timeSeries(table, SERIES_COLORS), [table]);
-  const index = Math.min(cursor ?? Infinity, time.length - 1);
+  const isUnfinished = useMemo(() => endsUnfinished(time, table.askedAt ?? 0), [time, table]);
+  const last = time.length - 1;
+  const index = Math.min(cursor ?? last - Number(isUnfinished), last);
   const at = time[index];
   if (at === undefined) return <Empty>No row has a time.</Empty>;
   const isZero = series.every(({ values }) => values.every((value) => !value));
@@ -24,9 +26,10 @@ function OverTime({ table, kind, height }: { table: RowTable; kind: "values" | "
         <span class="muted">
           {total > series.length && `the largest ${series.length} of ${count(total)} · `}
           {dateTime(at)}
+          {isUnfinished && (index === last ? " · not finished" : " · ○ not finished")}
         </span>
       </div>
-      <Plot kind={kind} time={time} series={series} format={compact} leastTop={Number(isZero)} height={height} onCursor={setCursor} />
+      <Plot kind={kind} time={time} series={series} format={compact} leastTop={Number(isZero)} height={height} isUnfinished={isUnfinished} onCursor={setCursor} />
     </>
   );
 }

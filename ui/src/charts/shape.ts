@@ -87,6 +87,16 @@ export function timeSeries(table: RowTable, limit: number): TimeSeries {
   return { time, series, total: lines.size };
 }
 
+// A result is a little older than the moment at which it was asked for.
+const RESULT_AGE_SECONDS = 0.25;
+
+/** True if the times look like the starts of seconds or of longer periods, and the last of those has not ended `now`. */
+export function endsUnfinished(time: number[], now: number): boolean {
+  const last = time.at(-1) ?? 0;
+  const period = Math.min(...time.slice(1).map((each, i) => each - (time[i] ?? 0)));
+  return time.length > 1 && time.every(Number.isInteger) && last - period - 1 < now && now - RESULT_AGE_SECONDS < last + period;
+}
+
 export interface Categories {
   measures: string[];
   /** In the order of the result, with a value for each measure. */

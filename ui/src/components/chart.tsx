@@ -30,6 +30,8 @@ export interface PlotProps {
   /** The axis reaches at least this value, so that a series of zeros has a sensible scale. */
   leastTop?: number;
   height?: number;
+  /** The last values may still grow. They are drawn as rings, so that the series do not seem to fall. */
+  isUnfinished?: boolean;
 }
 
 export const SERIES_COLORS = 8;
@@ -48,10 +50,14 @@ function timeLabels(_plot: uPlot, ticks: number[], _axis: number, _space: number
   return ticks.map((tick) => clock(tick).slice(0, step >= 60 ? 5 : 8));
 }
 
-function valueRange({ kind, marks = [], leastTop = 1 }: PlotProps, min: number | null, max: number | null): [number, number] {
+const unfinishedValues = ({ series, isUnfinished }: PlotProps) => (isUnfinished ? series.map(({ values }) => values.at(-1) ?? null) : []);
+
+function valueRange(props: PlotProps, min: number | null, max: number | null): [number, number] {
+  const { kind, marks = [], leastTop = 1 } = props;
   if (kind === "time") return min === null || max === null ? [0, 1] : [min - 2, max + 2];
-  const top = Math.max(max ?? 0, ...marks.map((mark) => mark.value));
-  return [Math.min((min ?? 0) * 1.15, 0), Math.max(top * 1.15, leastTop)];
+  const rings = unfinishedValues(props).map((value) => value ?? 0);
+  const top = Math.max(max ?? 0, ...marks.map((mark) => mark.value), ...rings);
+  return [Math.min(min ?? 0, 0, ...rings) * 1.15, Math.max(top * 1.15, leastTop)];
 }
 
 /** A value between two gaps has no line, so it is drawn as a point. */
@@ -79,6 +85,21 @@ function drawMarks(plot: uPlot, marks: Mark[]): void {
     ctx.stroke();
     ctx.fillText(label, x, y - 2 * devicePixelRatio);
     x += ctx.measureText(`${label}   `).width;
+  }
+  ctx.restore();
+}
+
+function drawRings(plot: uPlot, props: PlotProps): void {
+  const { ctx } = plot;
+  ctx.save();
+  ctx.setLineDash([]);
+  ctx.lineWidth = 1.5 * devicePixelRatio;
+  for (const [i, value] of unfinishedValues(props).entries()) {
+    if (value === null) continue;
+    ctx.strokeStyle = cssColor(`--series-${i % SERIES_COLORS}`);
+    ctx.beginPath();
+    ctx.arc(plot.valToPos(props.time.at(-1) ?? 0, "x", true), plot.valToPos(value, "y", true), 3.5 * devicePixelRatio, 0, 2 * Math.PI);
+    ctx.stroke();
   }
   ctx.restore();
 }
@@ -132,13 +153,15 @@ function plotOptions(props: () => PlotProps, width: number, onCursor: (index?: n
     ],
     series: [{}, ...lines],
     hooks: {
-      draw: [(plot) => drawMarks(plot, props().marks ?? [])],
+      draw: [(plot) => drawMarks(plot, props().marks ?? []), (plot) => drawRings(plot, props())],
       setCursor: [(plot) => onCursor(plot.cursor.idx ?? undefined)],
     },
   };
 }
 
-const plotData = ({ time, series }: PlotProps): uPlot.AlignedData => [time, ...series.map(({ values }) => values)];
+function plotData({ time, series, isUnfinished }: PlotProps): uPlot.AlignedData {
+  return [time, ...series.map(({ values }) => (isUnfinished ? [...values.slice(0, -1), null] : values))];
+}
 
 export function Plot(props: PlotProps & { onCursor: (index?: number) => void }) {
   const element = useRef<HTMLDivElement>(null);

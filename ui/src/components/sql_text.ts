@@ -5,7 +5,7 @@ export interface SqlToken {
   kind: "space" | "comment" | "verb" | "string" | "word";
 }
 
-const TOKEN = /\s+|--[^\n]*|\/\*.*?(?:\*\/|$)|'[^']*'|"[^"]*"|\|\||[\p{L}\p{N}_.]+|./gsu;
+const TOKEN = /\s+|--[^\n]*|\/\*.*?(?:\*\/|$)|'[^']*'|(?:"[^"]*")+|\|\||[\p{L}\p{N}_.]+|./gsu;
 const FIRST_WORD = /^(select|with|from|values|create|drop|alter|copy|set|explain|describe|summarize|pivot|unpivot)$/i;
 const KEYWORDS = new Set(
   (

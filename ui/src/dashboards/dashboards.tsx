@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 
-import { type ApiError, asApiError } from "../api/client";
+import { ApiError, asApiError } from "../api/client";
 import { usePoll } from "../api/poll";
 import { useLiveQuery } from "../api/views";
 import { DownloadButton } from "../charts/download";
@@ -18,6 +18,8 @@ import { EditChartDialog } from "./dialogs";
 import { type Dashboard, deleteDashboard, loadDashboards, saveDashboard, type SavedChart } from "./store";
 
 const INTERVAL_MS = 3000;
+
+const spliced = (charts: SavedChart[], at: number, count: number, ...added: SavedChart[]) => [...charts.slice(0, at), ...added, ...charts.slice(at + count)];
 
 function ChartCard({ job, chart: { title, query, kind, csv }, tools }: { job: string; chart: SavedChart; tools: ComponentChildren }) {
   const result = useLiveQuery(job, query);
@@ -65,33 +67,41 @@ interface BoardProps {
 function Board({ job, jobName = job, dashboard: { name, charts }, children, onSaved }: BoardProps) {
   const asOwner = useAsOwner();
   const [isEditing, setEditing] = useState(false);
-  const [dialog, setDialog] = useState<"link" | "delete" | { edit: number } | { remove: number }>();
+  const [dialog, setDialog] = useState<"link" | "delete" | { action: "edit" | "remove"; chart: SavedChart; at: number }>();
   const [error, setError] = useState<ApiError>();
   const close = () => setDialog(undefined);
   const save = (changed: SavedChart[]) => saveDashboard(job, { name, charts: changed }).then(onSaved);
-  const spliced = (at: number, count: number, ...added: SavedChart[]) => [...charts.slice(0, at), ...added, ...charts.slice(at + count)];
   const swap = (at: number) => {
     setError(undefined);
-    save(spliced(at, 2, ...charts.slice(at, at + 2).reverse())).catch((failure: unknown) => setError(asApiError(failure)));
+    save(spliced(charts, at, 2, ...charts.slice(at, at + 2).reverse())).catch((failure: unknown) => setError(asApiError(failure)));
   };
   const remove = async () => {
     await deleteDashboard(job, name);
     onSaved();
     navigate("jobs", job, "dashboards");
   };
-  const toolsOf = (i: number) => (
+  const toolsOf = (chart: SavedChart, i: number) => (
     <>
       <IconButton icon="earlier" label="Move earlier" onClick={i > 0 ? () => swap(i - 1) : undefined} />
       <IconButton icon="later" label="Move later" onClick={i + 1 < charts.length ? () => swap(i) : undefined} />
-      <IconButton icon="edit" label="Edit chart" onClick={() => setDialog({ edit: i })} />
-      <IconButton icon="remove" label="Remove chart" onClick={() => setDialog({ remove: i })} />
+      <IconButton icon="edit" label="Edit chart" onClick={() => setDialog({ action: "edit", chart, at: i })} />
+      <IconButton icon="remove" label="Remove chart" onClick={() => setDialog({ action: "remove", chart, at: i })} />
     </>
   );
-  const chartDialog = (chart: SavedChart, i: number) => {
-    if (typeof dialog !== "object" || i !== ("edit" in dialog ? dialog.edit : dialog.remove)) return null;
-    if ("edit" in dialog) return <EditChartDialog key={i} chart={chart} onSave={(edited) => save(spliced(i, 1, edited))} onClose={close} />;
+  // Someone else may move or change the chart while its dialog is open.
+  const replace = async (chart: SavedChart, at: number, ...replacement: SavedChart[]) => {
+    const present = (await loadDashboards(job)).find((each) => each.name === name)?.charts ?? [];
+    const isIt = (each?: SavedChart) => JSON.stringify(each) === JSON.stringify(chart);
+    const place = isIt(present[at]) ? at : present.findIndex(isIt);
+    if (place < 0) throw new ApiError(409, { detail: "Someone else has changed or removed this chart." });
+    await save(spliced(present, place, 1, ...replacement));
+  };
+  const chartDialog = () => {
+    if (typeof dialog !== "object") return null;
+    const { action, chart, at } = dialog;
+    if (action === "edit") return <EditChartDialog chart={chart} onSave={(edited) => replace(chart, at, edited)} onClose={close} />;
     return (
-      <Confirm key={i} title={`Remove ${chart.title}?`} action="Remove" danger onConfirm={() => save(spliced(i, 1))} onClose={close}>
+      <Confirm title={`Remove ${chart.title}?`} action="Remove" danger onConfirm={() => replace(chart, at)} onClose={close}>
         <p>The views that the chart reads stay.</p>
       </Confirm>
     );
@@ -109,11 +119,11 @@ function Board({ job, jobName = job, dashboard: { name, charts }, children, onSa
       <ErrorNotice error={error} />
       <div class="tiles">
         {charts.map((chart, i) => (
-          <ChartCard key={i} job={job} chart={chart} tools={isEditing && toolsOf(i)} />
+          <ChartCard key={i} job={job} chart={chart} tools={isEditing && toolsOf(chart, i)} />
         ))}
       </div>
       {charts.length === 0 && <HowToAdd job={job} title="This dashboard has no charts" />}
-      {charts.map(chartDialog)}
+      {chartDialog()}
       {dialog === "link" && <LinkDialog link={location.origin + location.pathname + href("jobs", jobName, "dashboards", name)} onClose={close} />}
       {dialog === "delete" && (
         <Confirm title={`Delete ${name}?`} action="Delete" danger onConfirm={remove} onClose={close}>

@@ -111,9 +111,9 @@ function Diagnosis({ job, onAction }: { job: Job; onAction?: (action: Action) =>
   );
 }
 
-function summaryOf(job: Job): string[] {
+function summaryOf(job: Job, isOnlyJob?: boolean): string[] {
   return [
-    job.name && job.job,
+    job.name && !isOnlyJob ? job.job : undefined,
     servesViews(job) && job.delivery === "at-least-once" ? "at-least-once to its sinks" : job.delivery,
     job.wal_bytes !== undefined && `holds ${bytes(job.wal_bytes)} of WAL in PostgreSQL`,
     job.submitted_by && `submitted by ${job.submitted_by}`,
@@ -153,7 +153,7 @@ function JobDetails({ id, metrics, tab, item }: JobViewProps & { metrics: Snapsh
           <h1>{jobTitle(job)}</h1>
           <StateBadge state={job.state} />
           {job.changing && <span class="badge info">changing</span>}
-          <span class="muted summary">{summaryOf(job).join(" · ")}</span>
+          <span class="muted summary">{summaryOf(job, single_job).join(" · ")}</span>
           {!single_job && <Actions metrics={metrics} text={query ?? (showsText ? job.text : undefined)} open={action} setOpen={setAction} />}
         </header>
         {showsText && (

@@ -2,7 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 
 import { ApiError, asApiError } from "../api/client";
-import { changeJob, type GraphNode } from "../api/views";
+import { changeJob, type GraphNode, type ViewGraph } from "../api/views";
 import { JobText } from "../components/job_text";
 import { Message, Notice, ProblemNotice, Warnings } from "../components/notice";
 import { bytes, duration, plural } from "../format";
@@ -61,7 +61,7 @@ export function fillText({ status, rows, rebuilding, behind_bytes }: GraphNode):
   return `${plural(rebuilding?.rows ?? rows ?? 0, "row")} so far${behind_bytes ? `, ${bytes(behind_bytes)} of input left` : ""}`;
 }
 
-function Progress({ nodes }: { nodes: GraphNode[] }) {
+function Progress({ graph: { nodes, fill_rows } }: { graph: ViewGraph }) {
   const [seconds, setSeconds] = useState(0);
   const [mostLeft, setMostLeft] = useState(0);
   const left = Math.max(0, ...nodes.map((node) => node.behind_bytes ?? 0));
@@ -77,6 +77,7 @@ function Progress({ nodes }: { nodes: GraphNode[] }) {
         <b>Changing the job</b> <span class="muted">{duration(seconds)}</span>
       </p>
       {left > 0 ? <progress key="known" aria-label="Fill" max={mostLeft} value={mostLeft - left} /> : <progress aria-label="Fill" />}
+      {fill_rows !== undefined && <p>Reading what the job has kept: {plural(fill_rows, "row")} so far</p>}
       {nodes.filter(fillText).map((node) => (
         <p key={node.id}>
           Filling <code>{node.name}</code>: {fillText(node)}
@@ -108,16 +109,16 @@ function Steps({ lines }: { lines: string[] }) {
 
 interface ChangeProps {
   change: Change;
-  nodes: GraphNode[];
+  graph: ViewGraph;
   /** The statements in the editor. A plan of others shows them. */
   typed?: string;
   onApply: (statements: string) => void;
   onCancel: () => void;
 }
 
-export function ChangePanel({ change, nodes, typed, onApply, onCancel }: ChangeProps) {
+export function ChangePanel({ change, graph, typed, onApply, onCancel }: ChangeProps) {
   if (change.step === "planning") return <p class="muted">Planning the change…</p>;
-  if (change.step === "applying") return <Progress nodes={nodes} />;
+  if (change.step === "applying") return <Progress graph={graph} />;
   if (change.step === "failed") {
     const { problem } = change.error;
     return <ProblemNotice problem={{ ...problem, detail: problem.detail.replace(PLACE_IN_SCRIPT, "") }} />;

@@ -6,12 +6,13 @@ import { Card } from "../components/display";
 import { Empty, Loaded } from "../components/notice";
 import { href } from "../router";
 import { figuresOf, isInput, isView, NodeStatus, passedRows, problemOf } from "./node_facts";
+import { pathOf } from "./statements";
 
-function NodeBox({ job, node }: { job: string; node: GraphNode }) {
+function NodeBox({ link, node }: { link: string; node: GraphNode }) {
   const problem = problemOf(node);
   const role = isInput(node) ? "input" : isView(node) ? "view" : "sink";
   return (
-    <a class={`node is-${role} ${node.error ? "failing" : ""}`} href={href("jobs", job, "views", node.name)} title={node.name}>
+    <a class={`node is-${role} ${node.error ? "failing" : ""}`} href={link} title={node.name}>
       <span class="stage-head">
         <b>{node.name}</b>
         <NodeStatus node={node} />
@@ -38,7 +39,7 @@ export function GraphCard({ job, graph }: { job: string; graph: Polled<ViewGraph
             const rate = nodes.find((node) => node.id === id)?.rate;
             return rate === undefined ? edges.some(({ from, to }) => to === id && isFlowing(from)) : rate > 0;
           };
-          const boxes = nodes.map((node) => ({ id: node.id, content: <NodeBox job={job} node={node} /> }));
+          const boxes = nodes.map((node) => ({ id: node.id, content: <NodeBox link={href("jobs", job, "views", pathOf(node, nodes))} node={node} /> }));
           const arrows = edges.map((edge) => ({ ...edge, isFlowing: !graph.error && isFlowing(edge.from) }));
           return <Diagram label="Graph" boxes={boxes} arrows={arrows} />;
         }}

@@ -10,23 +10,29 @@ export const isView = ({ kind }: GraphNode) => kind.endsWith("view");
 /** A new view has no status for a moment, which is no problem. */
 export const problemOf = ({ error, cause, status }: GraphNode) => error ?? (status === "unknown" ? undefined : cause);
 
-export function NodeStatus({ node: { status, rebuilding } }: { node: GraphNode }) {
+const HEALTHY = [undefined, "current", "reading", "quiet", "unknown"];
+export const needsAttention = ({ status, rebuilding, firing_keys }: GraphNode) => !HEALTHY.includes(status) || !!rebuilding || !!firing_keys;
+
+export function NodeStatus({ node: { status, rebuilding, firing_keys } }: { node: GraphNode }) {
   if (rebuilding) return <StateBadge state="rebuilding" tone="info" />;
+  if (firing_keys && HEALTHY.includes(status)) return <StateBadge state="firing" tone="error" />;
   return status && status !== "unknown" ? <StateBadge state={status} tone={status === "stopped" ? "error" : undefined} /> : null;
 }
 
-const rowsText = (rows: number) => `${compact(rows)} ${rows === 1 ? "row" : "rows"}`;
-/** The figures of an alert are those of its query, and would pass for numbers of messages. */
+const counted = (count: number, noun: string) => `${compact(count)} ${noun}${count === 1 ? "" : "s"}`;
+/** The messages of an alert are too rare for a rate. */
 export const rateOf = (node: GraphNode) => (node.kind === "alert" || node.rate === undefined ? undefined : rate(node.rate));
 
-/** Rows that the job does not keep are counted by a task, which starts again at zero. */
+/** What has gone through a node that keeps no rows. */
 export function passedRows(node: GraphNode): string | undefined {
-  return isServed(node) || node.kind === "alert" || node.rows === undefined ? undefined : `${rowsText(node.rows)} since the last start or change`;
+  if (isServed(node) || node.rows === undefined) return undefined;
+  return node.kind === "alert" ? `${counted(node.rows, "message")} sent` : `${counted(node.rows, "row")} ${isInput(node) ? "read" : "written"}`;
 }
 
 export function figuresOf(node: GraphNode): string {
   const figures = [
-    isServed(node) && node.rows !== undefined && rowsText(node.rows),
+    isServed(node) && node.rows !== undefined && counted(node.rows, "row"),
+    node.firing_keys !== undefined && (node.firing_keys === 0 ? "not firing" : `firing for ${counted(node.firing_keys, "key")}`),
     rateOf(node),
     node.lag_seconds !== undefined && `lag ${duration(node.lag_seconds)}`,
   ];

@@ -2,18 +2,18 @@
 import type { RefObject } from "preact";
 import { useState } from "preact/hooks";
 
-import type { GraphNode } from "../api/views";
+import type { ViewGraph } from "../api/views";
 import { CodeInput } from "../editor/code_input";
 import { useAsOwner } from "../session";
 import { ChangePanel, type useChange } from "./change";
-import { changeIn, createdView, proposeName, unservedInput, viewOf } from "./statements";
+import { changeIn, createdView, isNamed, proposeName, unservedInput, viewOf } from "./statements";
 
 const LABELS = { label: "SQL", placeholder: "SELECT … FROM a table or a view\nor CREATE, DROP or ALTER …", describedBy: "sql-outcome" };
 const SHORTCUT = <kbd aria-hidden="true">Ctrl ↵</kbd>;
 
 interface SqlEditorProps {
   text: string;
-  nodes: GraphNode[];
+  graph: ViewGraph;
   inputRef: RefObject<HTMLTextAreaElement | null>;
   changes: ReturnType<typeof useChange>;
   onText: (text: string) => void;
@@ -22,7 +22,8 @@ interface SqlEditorProps {
   onChanged: (view?: string) => void;
 }
 
-export function SqlEditor({ text, nodes, inputRef, changes, onText, onRun, onChanged }: SqlEditorProps) {
+export function SqlEditor({ text, graph, inputRef, changes, onText, onRun, onChanged }: SqlEditorProps) {
+  const { nodes } = graph;
   const asOwner = useAsOwner();
   const [typedName, setTypedName] = useState("");
   const { change, plan, apply, dismiss } = changes;
@@ -30,7 +31,7 @@ export function SqlEditor({ text, nodes, inputRef, changes, onText, onRun, onCha
   const unserved = statements === undefined ? unservedInput(text, nodes) : undefined;
   const proposed = proposeName(text, nodes.map((node) => node.name));
   const name = typedName.trim() || proposed;
-  const replaces = nodes.some((node) => node.name === name && node.kind.endsWith("view"));
+  const replaces = nodes.some((node) => isNamed(node, name) && node.kind.endsWith("view"));
   const isBlocked = text.trim() === "" || change?.step === "applying";
 
   const commit = async (sent: string) => {
@@ -83,7 +84,7 @@ export function SqlEditor({ text, nodes, inputRef, changes, onText, onRun, onCha
         )}
       </footer>
       <div id="sql-outcome">
-        {change && <ChangePanel change={change} nodes={nodes} typed={statements} onApply={(sent) => void commit(sent)} onCancel={dismiss} />}
+        {change && <ChangePanel change={change} graph={graph} typed={statements} onApply={(sent) => void commit(sent)} onCancel={dismiss} />}
       </div>
     </div>
   );

@@ -11,7 +11,18 @@ const OTHER_ROWS = 1000;
 const isBlank = ({ kind }: SqlToken) => kind === "space" || kind === "comment";
 const wordsOf = (text: string) => tokenizeSql(text).filter((token) => !isBlank(token)).map((token) => token.text);
 const joined = (tokens: SqlToken[]) => tokens.map((token) => token.text).join("");
-const unquoted = (word: string) => (word.startsWith('"') ? word.slice(1, -1) : word.toLowerCase());
+const unquoted = (word: string) => (word.startsWith('"') ? word.slice(1, -1).replaceAll('""', '"') : word.toLowerCase());
+
+/** A script's names keep the case in which they were typed, but the server ignores it. */
+export const isNamed = (node: GraphNode, name: string) => node.name.toLowerCase() === name.toLowerCase();
+
+/** What the URL calls a node. A sink or an alert may have the name of a view. */
+export const pathOf = (node: GraphNode, nodes: GraphNode[]) => (nodeAt(node.name, nodes) === node ? node.name : node.id);
+
+export function nodeAt(path: string, nodes: GraphNode[]): GraphNode | undefined {
+  const named = nodes.filter((node) => isNamed(node, path));
+  return nodes.find(({ id }) => id === path) ?? named.find(isServed) ?? named[0];
+}
 
 // `isSqlKeyword` has the words that are coloured. These are not, but cannot be names either.
 const RESERVED = /^(any|array|both|cast|check|column|constraint|current_\w+|default|do|for|foreign|grant|leading|only|primary|some|unique|user)$/;
@@ -25,7 +36,8 @@ export function changeIn(text: string): string | undefined {
   const tokens = tokenizeSql(text);
   const first = tokens.findIndex((token) => !isBlank(token));
   const statements = tokens[first]?.text.toLowerCase() === "explain" ? joined(tokens.slice(first + 1)) : text;
-  return /^(create|drop|alter)$/i.test(wordsOf(statements)[0] ?? "") ? statements : undefined;
+  const words = wordsOf(statements);
+  return words.some((word, i) => (words[i - 1] ?? ";") === ";" && /^(create|drop|alter)$/i.test(word)) ? statements : undefined;
 }
 
 /** The last view that the statements create or replace. */
@@ -44,7 +56,10 @@ export function unservedInput(query: string, nodes: GraphNode[]): string | undef
     const isOperand = /(distinct|(extract|trim|substring) \( \S+) from$/i.test(before);
     return /(^| )(from|join|(tumble|hop|session) \()$/i.test(before) && !isOperand;
   });
-  const isUnserved = (word: string) => nodes.some((node) => node.name === unquoted(word) && !isServed(node));
+  const isUnserved = (word: string) => {
+    const node = nodeAt(unquoted(word), nodes);
+    return node !== undefined && !isServed(node);
+  };
   const found = inputs.find((word) => word.startsWith("'") || isUnserved(word));
   return found && (found.startsWith("'") ? found : unquoted(found));
 }
@@ -54,7 +69,7 @@ export function proposeName(query: string, taken: string[]): string {
   const words = wordsOf(query).map((word) => word.toLowerCase());
   const base = words.find((word, i) => words[i - 1] === "as" && words[i + 1] === "from" && quotedName(word) === word) ?? "result";
   let name = base;
-  for (let number = 2; taken.includes(name); number++) name = `${base}_${number}`;
+  for (let number = 2; taken.some((each) => each.toLowerCase() === name); number++) name = `${base}_${number}`;
   return name;
 }
 

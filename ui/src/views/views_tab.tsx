@@ -10,12 +10,12 @@ import { compact } from "../format";
 import { href, navigate } from "../router";
 import { useChange } from "./change";
 import { NodeDetails } from "./node_details";
-import { isInput, isView, NodeStatus, rateOf } from "./node_facts";
+import { isInput, isView, needsAttention, NodeStatus, rateOf } from "./node_facts";
 import { ResultCard } from "./result_card";
 import { SqlEditor } from "./sql_editor";
+import { nodeAt, pathOf } from "./statements";
 
 const LEAST_FILTERED_NODES = 10;
-const HEALTHY = [undefined, "current", "reading", "quiet", "unknown"];
 const GROUPS: [title: string, has: (node: GraphNode) => boolean][] = [
   ["Tables", isInput],
   ["Views", isView],
@@ -40,12 +40,12 @@ function NodeList({ job, nodes, selected, onSelect }: { job: string; nodes: Grap
         <section key={title}>
           <h2>{title}</h2>
           {shown.filter(has).map((node) => (
-            <a key={node.id} href={href("jobs", job, "views", node.name)} title={node.name} aria-current={node === selected} onClick={onSelect}>
+            <a key={node.id} href={href("jobs", job, "views", pathOf(node, nodes))} title={node.name} aria-current={node === selected} onClick={onSelect}>
               <span>{node.name}</span>
-              {HEALTHY.includes(node.status) && !node.rebuilding ? (
-                <span class="muted">{isServed(node) ? node.rows !== undefined && compact(node.rows) : rateOf(node)}</span>
-              ) : (
+              {needsAttention(node) ? (
                 <NodeStatus node={node} />
+              ) : (
+                <span class="muted">{isServed(node) ? node.rows !== undefined && compact(node.rows) : rateOf(node)}</span>
               )}
             </a>
           ))}
@@ -56,7 +56,8 @@ function NodeList({ job, nodes, selected, onSelect }: { job: string; nodes: Grap
   );
 }
 
-function Console({ job, nodes, name }: { job: string; nodes: GraphNode[]; name?: string }) {
+function Console({ job, graph, name }: { job: string; graph: ViewGraph; name?: string }) {
+  const { nodes } = graph;
   const draftKey = `rainstorm.sql.${job}`;
   const [text, setText] = useState(() => sessionStorage.getItem(draftKey) ?? "");
   // The query whose result takes the place of the selection.
@@ -65,7 +66,7 @@ function Console({ job, nodes, name }: { job: string; nodes: GraphNode[]; name?:
   const changes = useChange(job);
   useEffect(() => sessionStorage.setItem(draftKey, text), [draftKey, text]);
 
-  const wanted = nodes.find((node) => node.name === name) ?? nodes.filter(isServed).at(-1) ?? nodes[0];
+  const wanted = nodeAt(name ?? "", nodes) ?? nodes.filter(isServed).at(-1) ?? nodes[0];
   const selected = asked === undefined ? wanted : undefined;
   const show = (view?: string) => {
     setAsked(undefined);
@@ -80,7 +81,7 @@ function Console({ job, nodes, name }: { job: string; nodes: GraphNode[]; name?:
     <div class="console">
       <NodeList job={job} nodes={nodes} selected={selected} onSelect={() => setAsked(undefined)} />
       <div class="column">
-        <SqlEditor text={text} nodes={nodes} inputRef={input} changes={changes} onText={setText} onRun={() => setAsked(text)} onChanged={show} />
+        <SqlEditor text={text} graph={graph} inputRef={input} changes={changes} onText={setText} onRun={() => setAsked(text)} onChanged={show} />
         {asked !== undefined && <ResultCard key={asked} job={job} query={asked} />}
         {selected && <NodeDetails key={selected.id} job={job} node={selected} onEdit={edit} onPlan={plan} />}
       </div>
@@ -89,5 +90,5 @@ function Console({ job, nodes, name }: { job: string; nodes: GraphNode[]; name?:
 }
 
 export function ViewsTab({ job, graph, name }: { job: string; graph: Polled<ViewGraph>; name?: string }) {
-  return <Loaded from={graph}>{({ nodes }) => <Console job={job} nodes={nodes} name={name} />}</Loaded>;
+  return <Loaded from={graph}>{(data) => <Console job={job} graph={data} name={name} />}</Loaded>;
 }
