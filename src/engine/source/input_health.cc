@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_format.h"
 #include "base/error.h"
+#include "base/variants.h"
 #include "engine/source/input_slots.h"
 
 namespace rs {
@@ -125,7 +126,7 @@ void InputHealth::observe(int64_t now_ns, TaskCounters* counters) {
     if (!symptoms.is_filled) unfilled_ |= bit_of(input);
     const bool is_away = (!symptoms.stop.empty() || !symptoms.outage.empty()) && !source_.is_input_done(input);
     if (is_current) interrupted_ &= ~bit_of(input);
-    if (is_away) interrupted_ |= bit_of(input);
+    if (is_away && !broken(Variant::kAlertIgnoresStops)) interrupted_ |= bit_of(input);
     if (is_current && symptoms.outage.empty())
       symptoms.behind_since_ns.reset();
     else if (!symptoms.behind_since_ns)

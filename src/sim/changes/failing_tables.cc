@@ -69,7 +69,10 @@ class FailingEnds final : public ModeledEnds {
     sinks_.on_append = [this](const std::string&, const std::string& token, std::string_view messages) {
       if (messages.empty()) return;
       const Epoch epoch = decode_token(token).value().inbox.last;
-      const size_t lines = logs_[0].lines_before(positions_[epoch.value][0].offset);
+      const Position& position = positions_[epoch.value][0];
+      const size_t lines = logs_[0].lines_before(position.offset);
+      if (position.has_stopped)
+        verdict_.breach(Invariant::kRecomputed, absl::StrCat("the alert speaks in epoch ", epoch.value, " of a stop"));
       alert_->take(messages);
       alert_->expect(keys_with_odd_counts(lines), absl::StrCat("after epoch ", epoch.value));
     };
@@ -138,11 +141,13 @@ class FailingEnds final : public ModeledEnds {
  private:
   struct TaskMemory {  // It outlasts the connectors of one incarnation.
     std::array<Epoch, 2> last = {};
+    std::array<int64_t, 2> stopped_until_ns = {};  // A log that has failed is not tried again before this time.
     bool has_offered_bad_line = false;
   };
   struct Position {
     Incarnation pacer;
     size_t offset = 0;
+    bool has_stopped = false;
   };
 
   // So that the job can finish, a log ends once it has gone back to its malformed line.
@@ -179,6 +184,7 @@ class FailingEnds final : public ModeledEnds {
       if (is_caught_up()) return Offer{.kind = Offer::Kind::kRetry};
       if (ends_.failures_left_ > 0 && ends_.random_.below(12) == 0) {
         --ends_.failures_left_;
+        if (!history_end_) task_->stopped_until_ns[input_] = clock_.now_ns() + kSecond;
         return make_error(ErrorId::kIo, "the log cannot be read");
       }
       const size_t begin = offset_;
@@ -211,7 +217,8 @@ class FailingEnds final : public ModeledEnds {
       if (history_end_) return;
       task_->last[input_] = epoch;
       Position& known = ends_.positions_[epoch.value][input_];
-      if (self_ >= known.pacer) known = {self_, offset_};
+      if (self_ >= known.pacer)
+        known = {self_, offset_, clock_.now_ns() < task_->stopped_until_ns[input_] && !is_input_done(0)};
     }
 
     FailingEnds& ends_;
