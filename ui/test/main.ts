@@ -37,6 +37,7 @@ const STEPS = [
   serving.chartsAQueryAndSurvivesAKill,
   serving.showsAndChangesThirtyViews,
   alerting.showsAnAlertAndAnUnfinishedSecond,
+  serving.writesRowsAsTheOwner,
 ];
 
 const { values: options } = parseArgs({

@@ -75,10 +75,10 @@ export function useLiveQuery(job: string, text: string, isPaused = false): Polle
   return usePoll(`${job} ${text}`, isPaused ? undefined : INTERVAL_MS, (signal) => runQuery(job, text, signal));
 }
 
-/** Returns the lines of the server's report, once the new views are filled. */
+/** Returns the lines of the server's report, once the new views are filled. Those of a write are its tags or its rows. */
 export async function changeJob(job: string, text: string): Promise<string[]> {
   const { rows } = await call<RowTable>(route`/jobs/${job}/query`, { body: { text, rows: MOST_ROWS, may_change: true }, isSlow: true });
-  return rows.map(([line]) => line ?? "");
+  return rows.map((cells) => cells.join(" | "));
 }
 
 export const resultAsCsv = (job: string, text: string) => postForFile(route`/jobs/${job}/query`, { text, format: "csv" });

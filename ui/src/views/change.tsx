@@ -6,6 +6,7 @@ import { changeJob, type GraphNode, type ViewGraph } from "../api/views";
 import { JobText } from "../components/job_text";
 import { Message, Notice, ProblemNotice, Warnings } from "../components/notice";
 import { bytes, duration, plural } from "../format";
+import { writesRows } from "./statements";
 
 export type Change = { statements: string } & (
   | { step: "planning" }
@@ -26,7 +27,7 @@ const INTERRUPTED = new ApiError(0, {
 export function useChange(job: string) {
   const [change, setChange] = useState<Change>();
   useEffect(() => {
-    if (change?.step !== "done" || warningsIn(change.lines).length > 0) return;
+    if (change?.step !== "done" || writesRows(change.statements) || warningsIn(change.lines).length > 0) return;
     const timer = setTimeout(() => setChange(undefined), SUCCESS_SHOWN_MS);
     return () => clearTimeout(timer);
   }, [change]);
@@ -118,7 +119,8 @@ interface ChangeProps {
 
 export function ChangePanel({ change, graph, typed, onApply, onCancel }: ChangeProps) {
   if (change.step === "planning") return <p class="muted">Planning the change…</p>;
-  if (change.step === "applying") return <Progress graph={graph} />;
+  const isWrite = writesRows(change.statements);
+  if (change.step === "applying") return isWrite ? <p class="muted">Writing…</p> : <Progress graph={graph} />;
   if (change.step === "failed") {
     const { problem } = change.error;
     return <ProblemNotice problem={{ ...problem, detail: problem.detail.replace(PLACE_IN_SCRIPT, "") }} />;
@@ -126,7 +128,8 @@ export function ChangePanel({ change, graph, typed, onApply, onCancel }: ChangeP
   if (change.step === "done") {
     return (
       <>
-        <Notice tone="ok">The job was changed.</Notice>
+        <Notice tone="ok">{isWrite ? "The transaction was committed." : "The job was changed."}</Notice>
+        {isWrite && <pre>{change.lines.filter((line) => !line.startsWith(WARNING)).join("\n")}</pre>}
         <Warnings warnings={warningsIn(change.lines)} />
       </>
     );

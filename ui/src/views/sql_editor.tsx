@@ -1,4 +1,4 @@
-// The editor of a job that serves views. Its text is a query, which can run or become a view, or statements that change the job.
+// The editor of a job that serves views. Its text is a query, which can run or become a view, or statements that change the job or its rows.
 import type { RefObject } from "preact";
 import { useState } from "preact/hooks";
 
@@ -6,9 +6,9 @@ import type { ViewGraph } from "../api/views";
 import { CodeInput } from "../editor/code_input";
 import { useAsOwner } from "../session";
 import { ChangePanel, type useChange } from "./change";
-import { changeIn, createdView, isNamed, proposeName, unservedInput, viewOf } from "./statements";
+import { changeIn, createdView, isNamed, proposeName, unservedInput, viewOf, writesRows } from "./statements";
 
-const LABELS = { label: "SQL", placeholder: "SELECT … FROM a table or a view\nor CREATE, DROP or ALTER …", describedBy: "sql-outcome" };
+const LABELS = { label: "SQL", placeholder: "SELECT … FROM a table or a view\nor CREATE, DROP, ALTER, INSERT …", describedBy: "sql-outcome" };
 const SHORTCUT = <kbd aria-hidden="true">Ctrl ↵</kbd>;
 
 interface SqlEditorProps {
@@ -27,7 +27,8 @@ export function SqlEditor({ text, graph, inputRef, changes, onText, onRun, onCha
   const asOwner = useAsOwner();
   const [typedName, setTypedName] = useState("");
   const { change, plan, apply, dismiss } = changes;
-  const statements = changeIn(text);
+  const isWrite = writesRows(text);
+  const statements = isWrite ? text : changeIn(text);
   const unserved = statements === undefined ? unservedInput(text, nodes) : undefined;
   const proposed = proposeName(text, nodes.map((node) => node.name));
   const name = typedName.trim() || proposed;
@@ -45,6 +46,7 @@ export function SqlEditor({ text, graph, inputRef, changes, onText, onRun, onCha
   const createView = () => asOwner?.(() => (replaces ? plan(viewOf(text, name, true)) : void commit(viewOf(text, name, false))));
   // The key that runs a query must not change the job unasked, so it shows a plan first.
   const showPlan = () => asOwner?.(() => plan(statements ?? viewOf(text, name, replaces)));
+  const send = isWrite ? () => asOwner?.(() => void commit(text)) : showPlan;
   const run = () => {
     dismiss();
     onRun();
@@ -52,7 +54,7 @@ export function SqlEditor({ text, graph, inputRef, changes, onText, onRun, onCha
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== "Enter" || isBlocked) return;
     if (event.target instanceof HTMLInputElement) createView();
-    else if (event.ctrlKey || event.metaKey) (statements !== undefined || unserved ? showPlan : run)();
+    else if (event.ctrlKey || event.metaKey) (statements !== undefined || unserved ? send : run)();
   };
   const edit = (changed: string) => {
     dismiss();
@@ -78,8 +80,8 @@ export function SqlEditor({ text, graph, inputRef, changes, onText, onRun, onCha
             Run {!unserved && SHORTCUT}
           </button>
         ) : (
-          <button class={change?.step === "planned" ? "" : "primary"} disabled={isBlocked || !asOwner} onClick={showPlan}>
-            Show plan {SHORTCUT}
+          <button class={change?.step === "planned" ? "" : "primary"} disabled={isBlocked || !asOwner} onClick={send}>
+            {isWrite ? "Write rows" : "Show plan"} {SHORTCUT}
           </button>
         )}
       </footer>

@@ -40,6 +40,8 @@ export function changeIn(text: string): string | undefined {
   return words.some((word, i) => (words[i - 1] ?? ";") === ";" && /^(create|drop|alter)$/i.test(word)) ? statements : undefined;
 }
 
+export const writesRows = (text: string) => /^(insert|update|delete|truncate)$/i.test(wordsOf(text)[0] ?? "");
+
 /** The last view that the statements create or replace. */
 export function createdView(statements: string): string | undefined {
   const words = wordsOf(statements);
