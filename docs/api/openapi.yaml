@@ -1224,7 +1224,7 @@ components:
             fresh: { type: boolean, default: false, description: "with name: replace the job that has the name, and start over" }
             accept_loss: { type: boolean, default: false, description: "with fresh: discard the rows that clients have written to the tables of that job" }
             overwrite: { type: boolean, default: false, description: "with fresh: replace an output that is not empty" }
-            keep_state_ms: { type: integer, minimum: 0, description: "how long the job can be resumed after it fails or is stopped; 0 means 7 days, or ten years if clients write its tables" }
+            keep_state_ms: { type: integer, minimum: 0, description: "how long the job can be resumed after it fails or is stopped; 0 means 7 days, or 100 years if clients write its tables" }
             marks: { type: array, minItems: 2, maxItems: 2, items: { type: integer, minimum: 0 }, description: "low and high autoscaling thresholds, in tuples per second per task; they apply to stages with a range of tasks, and to all stages of a classic job" }
             from_snapshot: { type: string, description: "the HyDFS file with which `submit --from-snapshot` describes its upload" }
             snapshot_every_ms: { type: integer, minimum: 1000 }

@@ -5,10 +5,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "connectors/table/commit.h"
 #include "connectors/table/table.h"
 #include "embedded/run_programs.h"
+#include "embedded/state.h"
 #include "io/out_of_memory.h"
 #include "io/real/cgroup.h"
+#include "io/real/secret_file.h"
 #include "io/real/signals.h"
 #include "plan/released/known_faults.h"
 #include "plan/stored/stored_plan.h"
@@ -43,9 +46,13 @@ Status check_same_options(const RunOptions& options, const StateJob& record, con
                  "--on-error quarantine:" + (record.quarantine.empty() ? quarantine : record.quarantine));
 }
 
-// A damaged state must not prevent a fresh start.
-Status check_no_written_rows(const StatusOr<std::optional<StateJob>>& record) {
+// A damaged record prevents a fresh start only if the job has had a port for commits.
+Status check_no_written_rows(const std::string& state, const StatusOr<std::optional<StateJob>>& record) {
   const StatusOr<StoredPlan> stored = decode_plan(record.value_or(std::nullopt).value_or(StateJob()).plan);
+  if (!stored.ok() && io::read_secret(state + kViewsDirectory + "/rows" + table::kCommitAddressSuffix).ok())
+    return make_error(ErrorId::kWrittenRowsLost,
+                      "the record of the job is damaged, and --fresh may discard rows that clients have written",
+                      {{"next", "restore the state from a copy or a snapshot, or add --accept-loss"}});
   const std::vector<std::string> tables =
       stored.ok() ? table::written_tables(stored->graph) : std::vector<std::string>();
   return tables.empty() ? Ok() : table::rows_would_be_lost(tables, "--fresh");

@@ -68,6 +68,8 @@ Status BackendWatch::check(int64_t cancelled_ns, bool has_client) {
     overdue_cpu_ns_ = cpu_ns;
   }
   if (has_client && cpu_ns - overdue_cpu_ns_ < kGraceCpuNs && now_ns - overdue_ns_ < kGraceNs) return Ok();
-  return is_cancelled ? statement_cancelled() : statement_timed_out(allowed_ns);
+  if (!is_cancelled) return statement_timed_out(allowed_ns);
+  return sql_error(ErrorId::kQueryLimit, "57014", "the statement was cancelled, and its connection has been ended",
+                   "if it was committing rows, they may have been applied, so read one of them before you repeat it");
 }
 }  // namespace rs::pgwire

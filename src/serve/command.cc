@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
 #include "pgwire/replies.h"
@@ -363,8 +364,9 @@ class CommandReader {
       expect(")");
     } else {
       const std::string table(text_.substr(token_.begin, token_.end - token_.begin));
-      WriteCommand write{.kind = WriteCommand::Kind::kCopy,
-                         .table = token_.path.empty() ? "" : token_.path.back().name};
+      const bool is_public =
+          token_.path.size() == 1 || (token_.path.size() == 2 && absl::EqualsIgnoreCase(token_.path[0].name, "public"));
+      WriteCommand write{.kind = WriteCommand::Kind::kCopy, .table = is_public ? token_.path.back().name : table};
       name();
       const size_t begin = token_.end;
       std::string columns = accept("(") ? "" : "*";
@@ -398,7 +400,8 @@ class CommandReader {
     const std::string word = absl::AsciiStrToLower(token_.text);
     const bool is_format = word == "csv" || word == "binary" || word == "text";
     if (!is_format && !at({"header", "delimiter", "null"}))
-      return refuse("this option of COPY", "use FORMAT, HEADER, DELIMITER and NULL");
+      return fail(pgwire::sql_error(ErrorId::kReadOnlyViews, "0A000", "this option of COPY is not supported",
+                                    "use FORMAT, HEADER, DELIMITER and NULL"));
     advance();
     if (is_format) {
       options->format = word == "csv" ? kCsv : word == "binary" ? kBinary : kText;

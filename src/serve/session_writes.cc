@@ -1,11 +1,23 @@
 // The statements of a session that write rows, and the data of COPY FROM.
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "pgwire/replies.h"
 #include "serve/session.h"
 #include "serve/writes/write_statement.h"
 
 namespace rs::serve {
+namespace {
+// A commit omits the rows that it leaves unchanged, so no other transaction would conflict with this statement.
+bool only_locks(const WriteCommand& write) {
+  return write.kind == WriteCommand::Kind::kUpdate &&
+         std::ranges::all_of(write.assignments, [](const WriteCommand::Assignment& each) {
+           return absl::EqualsIgnoreCase(each.value.sql, each.column) || each.value.sql == quoted_name(each.column);
+         });
+}
+}  // namespace
+
 // A commit has the time of a query, because it may have to run its statements again.
 template <class Work>
 auto Session::compute_write(const Work& work) {
@@ -22,6 +34,10 @@ Status Session::commit_writes() {
 // The last statement outside a block is committed before its result is sent, so a conflict may still change that.
 Status Session::write(Portal* portal, std::string copied) {
   const Command& command = portal->statement->command();
+  if (transaction_ && only_locks(*command.write))
+    return pgwire::sql_error(
+        ErrorId::kReadOnlyViews, "0A000", "an UPDATE that assigns columns to themselves cannot lock a row",
+        "change the row, as in SET version = version + 1, and run the transaction again after 40001");
   RS_ASSIGN_OR_RETURN(write, bind_write(command, portal->bound.parameters, std::move(copied), &write_queries_));
   begin_reading(command);
   const bool is_alone = is_last_statement_ && !transaction_ && writes_.is_empty();

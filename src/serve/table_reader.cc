@@ -99,7 +99,8 @@ Status TableReader::visit_rows(const sql::TableRead& table, const views::Snapsho
   const views::Definition& view = catalog.views[table.table];
   const auto ranges = [&] { return ranges_for(view, catalog.tables[table.table].columns, table.tests, values_); };
   if (PendingRows* const pending = database_.pending_rows) {
-    RS_RETURN_IF_ERROR(pending->check_readable(view));
+    pending->was_read = true;
+    RS_RETURN_IF_ERROR(pending->check_readable(view, catalog));
     if (pending->has_rows_of(view)) return pending->scan(table.table, ranges(), {catalog, *snapshot_}, visit);
   }
   RS_ASSIGN_OR_RETURN(has_visited, visit_ends(table, visit));

@@ -453,6 +453,10 @@ class ScriptEditor {
     for (const std::string& name : names) {
       wanted.name = name;
       if (!may_be_missing && find(wanted) == items_.end()) return missing(wanted);
+      if (const auto found = find(wanted);
+          found != items_.end() && !found->written_source.empty() && wanted.kind != StatementKind::kTable)
+        return make_error(ErrorId::kQuery, name + " is not a view, but a table that clients write",
+                          {{"next", "to discard its rows, write DROP TABLE " + name}, {kStateDetail, "42809"}});
       if (!wanted.is_relation())
         std::erase_if(items_, [&](const ScriptItem& each) { return each.has_name_of(wanted); });
     }

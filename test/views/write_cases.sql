@@ -52,6 +52,9 @@ UPDATE t SET id = 2 WHERE id = 1
 UPDATE t SET name = NULL
 UPDATE t SET name = name || 'toolong' WHERE id = 1
 UPDATE t SET missing = 1
+UPDATE t SET n = ''
+UPDATE t SET n = '1.7'
+INSERT INTO t VALUES (9, upper('a'), 'NA')
 UPDATE t SET n = 1 / (id - 1)
 UPDATE t SET n = v.n FROM (VALUES (1, 77), (2, 88), (2, 88)) AS v(id, n) WHERE t.id = v.id
 UPDATE t SET n = (SELECT count(*) FROM t AS other WHERE other.id < t.id) WHERE id IN (SELECT id FROM t WHERE id < 9)
@@ -60,7 +63,7 @@ DELETE FROM t WHERE id = 2
 DELETE FROM t AS x USING t AS y WHERE x.id = y.id + 1 AND y.id > 1000
 DELETE FROM t WHERE id > 1000; INSERT INTO t (id) VALUES (1001); SELECT count(*) FROM t
 INSERT INTO t (id) VALUES (1002); INSERT INTO t (id) VALUES (1001)
-TRUNCATE t
+TRUNCATE t RESTART IDENTITY CASCADE
 == transactions
 CREATE TABLE accounts (owner text, number int, balance numeric(10,2), CONSTRAINT accounts_pkey PRIMARY KEY (number, owner))
 CREATE TABLE moves (note text, amount int)

@@ -53,7 +53,9 @@ Status rows_would_be_lost(const std::vector<std::string>& tables, std::string_vi
       ErrorId::kWrittenRowsLost,
       absl::StrCat(std::string(option), " would discard the rows that clients have written to the table",
                    tables.size() > 1 ? "s " : " ", absl::StrJoin(tables, " and ")),
-      {{"next", "save them in psql with \\copy " + tables.at(0) + " TO 'FILE', and then add --accept-loss"}});
+      {{"next", absl::StrCat(option == "--fresh" ? "omit --fresh" : "keep each CREATE TABLE in the script as it is",
+                             "; or save each table in psql, as in \\copy ", tables.at(0),
+                             " TO 'FILE', and then add --accept-loss")}});
 }
 }  // namespace rs::table
 

@@ -108,6 +108,12 @@ void stop(JobHost* host, const JobOrder& order, const JobTotals& so_far, const A
     host->catch_up([host, order, so_far, answer](const Status&) { stop(host, order, so_far, answer, true); });
     return;
   }
+  if (order.drain && has_written_tables(known->record)) {
+    answer->emplace(make_error(ErrorId::kWrittenRowsLost,
+                               "--drain would discard the rows that clients have written to the tables of " + order.job,
+                               {{"next", "stop it without --drain, or first send DROP TABLE for these tables"}}));
+    return;
+  }
   JobRecord next = known->record;
   if (!stop_job(&next, order.drain, host->deps().clock.wall_ns())) {
     answer->emplace(make_error(ErrorId::kJobEnded, absl::StrCat("job ", order.job, " has already ended or is stopping"),

@@ -39,6 +39,26 @@ bool spells_integer(std::string_view text) {
   return digits.size() > first && digits.find_first_not_of("0123456789", first) == absl::string_view::npos;
 }
 
+// A cast would round a fraction or a long number, and take a word such as NA for null, unlike PostgreSQL.
+Status check_text(const DataType& type, const std::string& text) {
+  constexpr std::ptrdiff_t kMostDigits = 38;
+  RS_RETURN_IF_ERROR(check_encoding(text));
+  const auto refused = [&](const char* state, const std::string& why, const char* next) {
+    return pgwire::sql_error(ErrorId::kRowRefused, state,
+                             absl::StrCat("the column ", type.name, " cannot hold '",
+                                          text.substr(0, rows::bytes_of_characters(text, 60)), "', which ", why),
+                             next);
+  };
+  if (type.is_numeric() && std::ranges::count_if(text, absl::ascii_isdigit) > kMostDigits)
+    return refused("22003", absl::StrCat("has more than ", kMostDigits, " digits"), "round it, or store it as text");
+  const bool is_scalar =
+      type.kind != DataType::Kind::kText && type.kind != DataType::Kind::kBlob && type.kind != DataType::Kind::kJson;
+  const bool is_nan = absl::EqualsIgnoreCase(text, "nan") && (type.is_floating() || type.is_numeric());
+  if (type.is_integer() ? spells_integer(text) : !is_scalar || is_nan || !rows::is_missing_text(text)) return Ok();
+  return refused("22P02", absl::StrCat("is not a ", wire_type_of(type).sql_name()),
+                 "write NULL without quotes; in a COPY, name its spelling in the option NULL");
+}
+
 // True if the text of the value, read as the column's type, gives what a cast of the value would.
 bool is_read_from_text(const WrittenValue& value, const DataType& column, const QueryParameters& parameters) {
   using enum WrittenValue::Kind;
@@ -60,23 +80,13 @@ class TextRows {
       input_.columns.push_back({DataType::Kind::kText, WritePlan::input_name(i)});
   }
 
-  // A cast would round a fraction, and take a word such as NA for null, whereas PostgreSQL refuses both.
   Status add(std::span<const CopiedCell> cells) {
     values_.assign(input_.columns.size(), {});
     for (size_t i = 0; i < cells.size(); ++i) {
       if (!cells[i]) continue;
       const std::string& text = *cells[i];
       const DataType& type = plan_.table()->types()[filled_[i]];
-      RS_RETURN_IF_ERROR(check_encoding(text));
-      const bool is_scalar = type.kind != DataType::Kind::kText && type.kind != DataType::Kind::kBlob &&
-                             type.kind != DataType::Kind::kJson;
-      const bool is_nan = absl::EqualsIgnoreCase(text, "nan") && (type.is_floating() || type.is_numeric());
-      if (type.is_integer() ? !spells_integer(text) : is_scalar && !is_nan && rows::is_missing_text(text))
-        return pgwire::sql_error(ErrorId::kRowRefused, "22P02",
-                                 absl::StrCat("the column ", type.name, " cannot hold '",
-                                              text.substr(0, rows::bytes_of_characters(text, 60)), "', which is not a ",
-                                              wire_type_of(type).sql_name()),
-                                 "if this stands for NULL in a COPY, name it in the option NULL");
+      RS_RETURN_IF_ERROR(check_text(type, text));
       values_[i] = rows::Value::of_text(text);
       if (type.kind != DataType::Kind::kBoolean) continue;
       RS_ASSIGN_OR_RETURN(truth, read_parameter(wire_type_of(type), text, false));  // A cast lacks `on` and `off`.
@@ -117,14 +127,23 @@ Status check_encoding(std::string_view text) {
                            "if it is in another encoding, send SET client_encoding = 'LATIN1' or 'WIN1252' first");
 }
 
+Status check_constant(const WrittenValue& value, const DataType& column) {
+  using enum WrittenValue::Kind;
+  return value.kind == kText || (value.kind == kNumber && column.is_numeric()) ? check_text(column, value.text) : Ok();
+}
+
 Status inserted_rows(const WriteCommand& command, const WritePlan& plan, const QueryParameters& parameters,
                      WriteQueries* queries, const TakeNewRow& take) {
   if (command.values.empty()) return rows_of_query(command.query, plan, parameters, queries, take);
   RS_ASSIGN_OR_RETURN(filled, plan.filled_columns(command.values[0].size()));
-  for (const std::vector<WrittenValue>& row : command.values)
-    for (size_t i = 0; i < row.size(); ++i)
-      if (!is_read_from_text(row[i], plan.table()->types()[filled[i]], parameters))
-        return rows_of_query(plan.values_query(filled), plan, parameters, queries, take);
+  bool needs_query = false;
+  for (const std::vector<WrittenValue>& row : command.values) {
+    for (size_t i = 0; i < row.size(); ++i) {
+      RS_RETURN_IF_ERROR(check_constant(row[i], plan.table()->types()[filled[i]]));
+      needs_query |= !is_read_from_text(row[i], plan.table()->types()[filled[i]], parameters);
+    }
+  }
+  if (needs_query) return rows_of_query(plan.values_query(filled), plan, parameters, queries, take);
   TextRows rows(plan, std::move(filled));
   for (std::vector<CopiedCell> cells; const std::vector<WrittenValue>& row : command.values) {
     cells.clear();

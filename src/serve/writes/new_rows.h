@@ -18,4 +18,6 @@ Status copied_rows(std::string_view data, const CopyOptions& options, const Writ
                    const TakeNewRow& take);
 
 Status check_encoding(std::string_view text);  // A row could not keep an invalid byte. Errors: kRowRefused.
+// Refuses a constant that a cast to the column would change silently. Errors: kRowRefused.
+Status check_constant(const WrittenValue& value, const DataType& column);
 }  // namespace rs::serve

@@ -98,9 +98,9 @@ void PendingRows::roll_back_to(size_t mark) {
   }
 }
 
-Status PendingRows::check_readable(const views::Definition& view) const {
+Status PendingRows::check_readable(const views::Definition& view, const Catalog& catalog) const {
   for (const Rows& rows : tables_)
-    if (rows.table->feeds(view.name) && find_table(rows.table->view_id()) != nullptr)
+    if (rows.table->feeds(view.name, catalog) && find_table(rows.table->view_id()) != nullptr)
       return pgwire::sql_error(ErrorId::kReadOnlyViews, "0A000",
                                absl::StrCat("reading uncommitted rows through a view is not supported: ", view.name,
                                             " depends on ", rows.table->name(), ", which this transaction has written"),
@@ -111,7 +111,6 @@ Status PendingRows::check_readable(const views::Definition& view) const {
 Status PendingRows::scan(size_t view, std::span<const views::KeyRange> ranges, const Committed& views,
                          const views::Snapshot::VisitRow& visit) {
   const Rows& rows = *find_table(views.catalog.views[view].id);
-  was_read = true;
   bool goes_on = true;
   const auto visit_committed = [&](std::string_view key, const views::CountedRow& counted) {
     if (rows.by_key.empty() || !rows.by_key.contains(rows.table->key_of_stored(counted.row).bytes))

@@ -37,11 +37,11 @@ class PendingRows {
   void roll_back_to(size_t mark);
 
   bool has_rows_of(const views::Definition& view) const { return find_table(view.id) != nullptr; }
-  Status check_readable(const views::Definition& view) const;  // It fails if the view would lack these rows.
+  Status check_readable(const views::Definition& view, const Catalog& catalog) const;  // The view must not lack them.
   // Visits the rows of a view in the ranges, and perhaps others, in no order. REQUIRES: has_rows_of() it.
   Status scan(size_t view, std::span<const views::KeyRange> ranges, const Committed& views,
               const views::Snapshot::VisitRow& visit);
-  bool was_read = false;  // scan() sets it.
+  bool was_read = false;  // The client has read a view since its first write, which it may take for a lock.
 
   bool has_same_tables(const Catalog& catalog) const;
   // W2: true if the views still have the rows that these replace.

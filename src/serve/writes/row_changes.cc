@@ -135,6 +135,8 @@ StatusOr<WriteResult> change_rows(const Command& command, const QueryParameters&
   const WriteCommand& write = *command.write;
   RS_ASSIGN_OR_RETURN(table, queries->table(write.table, write.verb()));
   RS_ASSIGN_OR_RETURN(plan, WritePlan::of(write, std::move(table)));
+  for (size_t i = 0; i < write.assignments.size(); ++i)
+    RS_RETURN_IF_ERROR(check_constant(write.assignments[i].value, plan.table()->types()[plan.assigned_columns()[i]]));
   RowChanger changer(write, plan, pending, views);
   const auto insert = std::bind_front(&RowChanger::insert, &changer);
   if (write.kind == kInsert) RS_RETURN_IF_ERROR(inserted_rows(write, plan, parameters, queries, insert));

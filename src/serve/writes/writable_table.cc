@@ -1,6 +1,7 @@
 #include "serve/writes/writable_table.h"
 
 #include <algorithm>
+#include <cmath>
 #include <ranges>
 #include <utility>
 
@@ -18,11 +19,13 @@
 #include "rows/value/convert.h"
 
 namespace rs::serve {
-WritableTable::WritableTable(sql::WrittenTable written, const views::Definition& view, std::set<std::string> dependents)
+WritableTable::WritableTable(sql::WrittenTable written, const views::Definition& view, std::set<std::string> dependents,
+                             uint64_t catalog_version)
     : written_(std::move(written)),
       config_(table::config_of(written_.definition)),
       view_(view),
       dependents_(std::move(dependents)),
+      catalog_version_(catalog_version),
       view_columns_(views::columns_of(view).value()),
       layout_(views::layout_of(view_columns_)) {
   RS_CHECK(view_columns_.size() == types().size() && std::ranges::is_permutation(view.key, key()),
@@ -35,7 +38,12 @@ WritableTable::WritableTable(sql::WrittenTable written, const views::Definition&
   }
 }
 
-bool WritableTable::feeds(const std::string& view) const { return dependents_.contains(absl::AsciiStrToLower(view)); }
+bool WritableTable::feeds(const std::string& view, const Catalog& catalog) const {
+  if (catalog.version == catalog_version_) return dependents_.contains(absl::AsciiStrToLower(view));
+  const WritableTables tables = writable_tables(catalog.script_text, catalog);
+  const auto current = tables.find(absl::AsciiStrToLower(name()));
+  return current != tables.end() && current->second->feeds(view, catalog);
+}
 
 StatusOr<size_t> WritableTable::place_of(const std::string& column) const {
   const auto found =
@@ -64,7 +72,9 @@ StatusOr<std::string> WritableTable::row_of(std::span<const rows::Value> values)
     if (most > 0 && !is_null && rows::count_characters(value.text()) > most)
       return refused("22001", absl::StrCat("holds at most ", most, " characters"));
     scratch_.clear();
-    if (!put_value(i, value, &scratch_)) return refused("22003", "cannot hold this value");
+    const bool exceeds_json =
+        types()[i].kind == DataType::Kind::kJson && value.type == rows::Type::kFloat && !std::isfinite(value.real);
+    if (exceeds_json || !put_value(i, value, &scratch_)) return refused("22003", "cannot hold this value");
     rows::put_json_member(value, rows::Write::Kind::kJsonWithNan, &row.append(members_[i]));
   }
   row += '}';
@@ -147,7 +157,8 @@ WritableTables writable_tables(const std::string& script, const Catalog& catalog
       if (later.kind == sql::Statement::Kind::kView && std::ranges::any_of(later.tables, depends))
         dependents.insert(absl::AsciiStrToLower(later.definition.name.text));
     }
-    tables[name] = std::make_shared<WritableTable>(*std::move(written), catalog.views[*view], std::move(dependents));
+    tables[name] = std::make_shared<WritableTable>(*std::move(written), catalog.views[*view], std::move(dependents),
+                                                   catalog.version);
   }
   return tables;
 }

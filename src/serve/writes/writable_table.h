@@ -24,7 +24,8 @@ class WritableTable {
     size_t part_bytes = 0;
   };
 
-  WritableTable(sql::WrittenTable written, const views::Definition& view, std::set<std::string> dependents);
+  WritableTable(sql::WrittenTable written, const views::Definition& view, std::set<std::string> dependents,
+                uint64_t catalog_version);
 
   const std::string& name() const { return written_.definition.name; }
   const std::vector<DataType>& types() const { return written_.definition.columns.children; }
@@ -32,7 +33,7 @@ class WritableTable {
   const std::vector<uint32_t>& key() const { return written_.definition.key; }
   const std::string& config() const { return config_; }  // That of its source.
   uint64_t view_id() const { return view_.id; }
-  bool feeds(const std::string& view) const;  // True for a view that depends on it.
+  bool feeds(const std::string& view, const Catalog& catalog) const;  // True for a view that depends on it.
   StatusOr<size_t> place_of(const std::string& column) const;
 
   // Checks the constraints of the columns. Errors: kRowRefused.
@@ -56,6 +57,7 @@ class WritableTable {
   const std::string config_;
   const views::Definition view_;
   const std::set<std::string> dependents_;  // In lower case.
+  const uint64_t catalog_version_;          // The one that has these.
   const std::vector<DataType> view_columns_;
   const rows::RowLayout layout_;
   std::vector<WireType> wire_types_;

@@ -225,6 +225,8 @@ class WriteReader {
     accept("only");
     write_.alias = write_.table = name();
     if (at({","})) refuse("TRUNCATE of several tables", "send one statement for each, in a transaction");
+    if (accept("restart") || accept("continue")) expect("identity");  // There are no sequences or foreign keys.
+    if (!accept("cascade")) accept("restrict");
   }
 
   const std::string_view text_;

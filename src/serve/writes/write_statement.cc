@@ -84,10 +84,15 @@ StatusOr<Write> bind_write(const Command& command, QueryParameters parameters, s
     RS_ASSIGN_OR_RETURN(more, checked_bytes(value));
     bytes += more;
   }
-  return Write{[kept, parameters = std::move(parameters), copied = std::move(copied), queries](
-                   PendingRows* rows, const PendingRows::Committed& views) {
-                 return change_rows(*kept, parameters, copied, queries, rows, views);
-               },
-               bytes + sizeof(Command)};
+  RS_ASSIGN_OR_RETURN(table, queries->table(kept->write->table, kept->write->verb()));
+  auto run = [kept, parameters = std::move(parameters), copied = std::move(copied), queries, first = std::move(table),
+              settings = queries->settings().version()](PendingRows* rows,
+                                                        const PendingRows::Committed& views) -> StatusOr<WriteResult> {
+    if (queries->settings().version() != settings) return write_conflict("this one has changed a setting since");
+    RS_ASSIGN_OR_RETURN(current, queries->table(kept->write->table, kept->write->verb()));
+    if (current->config() != first->config()) return write_conflict("that table now has other columns");
+    return change_rows(*kept, parameters, copied, queries, rows, views);
+  };
+  return Write{std::move(run), bytes + sizeof(Command)};
 }
 }  // namespace rs::serve

@@ -9,10 +9,10 @@
 
 namespace rs::serve {
 namespace {
-Status write_conflict(const std::string& why) {
-  return pgwire::sql_error(ErrorId::kWriteConflict, "40001",
-                           "another transaction has changed a row or a table that this one writes, and " + why,
-                           "run the transaction again");
+Status overtaken(const Status& timeout) {
+  return pgwire::sql_error(ErrorId::kWriteConflict, "57014",
+                           report_of(timeout).message + ", while other transactions kept changing its rows",
+                           "write fewer rows in one transaction, or run it again when the others are quiet");
 }
 
 // The database shows one epoch while this lives, as it does anyway in REPEATABLE READ.
@@ -39,7 +39,13 @@ class HeldEpoch {
 };
 }  // namespace
 
-// A statement that reads pending rows runs again after a conflict, so only the client's own queries count as readers.
+Status write_conflict(const std::string& why) {
+  return pgwire::sql_error(ErrorId::kWriteConflict, "40001",
+                           "another transaction has changed a row or a table that this one writes, and " + why,
+                           "run the transaction again");
+}
+
+// A statement that writes runs again after a conflict, so only the client's own queries count as readers.
 StatusOr<WriteResult> WriteTransaction::run(const Write& write) {
   HeldEpoch held(&database_);
   RS_ASSIGN_OR_RETURN(snapshot, held.snapshot());
@@ -83,7 +89,7 @@ Status WriteTransaction::commit() {
 // W2: the transaction moves behind the one that has overtaken it, unless its client could notice that.
 Status WriteTransaction::run_again() {
   if (holds_epoch_) return write_conflict("this one is REPEATABLE READ");
-  if (rows_->was_read) return write_conflict("this one has read its own rows");
+  if (rows_->was_read) return write_conflict("this one has run a query since");
   rows_.emplace();
   for (Statement& statement : statements_) {
     RS_ASSIGN_OR_RETURN(result, run(statement.write));
@@ -108,14 +114,14 @@ Status WriteTransaction::send() {
     RS_RETURN_IF_ERROR(database_.refresh());
     return rows_->has_same_tables(database_.catalog());
   };
-  for (;;) {
-    RS_RETURN_IF_ERROR(database_.check_time());
+  for (bool is_repeated = false;; is_repeated = true) {
+    if (const Status in_time = database_.check_time(); !in_time.ok()) return is_repeated ? overtaken(in_time) : in_time;
     // The job has no port once its last such table has been dropped.
     RS_ASSIGN_OR_RETURN(has_tables, has_same_tables());
     if (has_tables) RS_RETURN_IF_ERROR(link_.connect());
     RS_ASSIGN_OR_RETURN(commit, has_tables ? current_commit() : std::optional<table::Commit>());
     if (!commit) {
-      RS_RETURN_IF_ERROR(run_again());
+      if (const Status ran = run_again(); !ran.ok()) return database_.check_time().ok() ? ran : overtaken(ran);
       continue;
     }
     if (commit->tables.empty()) return Ok();

@@ -25,6 +25,8 @@ struct Write {
   size_t bytes = 0;  // Of what it keeps for that.
 };
 
+Status write_conflict(const std::string& why);  // `why` says what keeps the statements from running again.
+
 // The functions that can fail take as long as the database's current statement allows.
 class WriteTransaction {
  public:
@@ -39,7 +41,7 @@ class WriteTransaction {
   // Returns when the views show the rows, or else with a warning. It ends the transaction in any case. Errors:
   // kWriteConflict, kCommitInDoubt, and those of the statements.
   Status commit();
-  StatusOr<WriteResult> add_and_commit(Write write);  // REQUIRES: is_empty(). It never fails with kWriteConflict.
+  StatusOr<WriteResult> add_and_commit(Write write);  // REQUIRES: is_empty(). It runs again after each conflict.
   std::string take_warning() { return std::exchange(warning_, {}); }
 
   size_t mark();
