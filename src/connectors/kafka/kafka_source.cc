@@ -207,6 +207,7 @@ Status KafkaSource::keep_fetching() {
     if (is_outage(fetched->status())) {
       pause_ns = backoff_.failed(fetched->status());
       seek_topics_ns_ = 0;
+      for (auto& [number, each] : partitions_) each.first_end.reset();  // Producers may go on meanwhile (I4).
     } else {
       RS_RETURN_IF_ERROR(fetched->status());
       backoff_.succeeded();

@@ -54,7 +54,7 @@ class KafkaSource final : public Source {
     uint64_t bytes = 0;                     // Handed out in all incarnations.
     int64_t end = 0;                        // As far as it is known.
     std::optional<int64_t> end_ns = {};     // When that was the end.
-    std::optional<int64_t> first_end = {};  // The first end that this incarnation has heard of.
+    std::optional<int64_t> first_end = {};  // The first end that it has heard of since its start or an outage.
     bool exhausted = false;                 // The last fetch found no further readable message.
     int64_t offset() const { return runs.empty() ? fetched : runs.front().first; }
   };

@@ -36,12 +36,6 @@ StatusOr<SourceTable> described_table(std::string_view description) {
 
 void DescribedWriter::begin() {
   for (const auto& [description, writer] : writers_) writer->begin(true);
-  note_dropped_copies();
-}
-
-void DescribedWriter::note_dropped_copies() {
-  for (auto& [table, note] : dropped_)
-    if (!note.empty()) notes_.push_back(std::exchange(note, {}));
 }
 
 Status DescribedWriter::write(std::string_view lines, WriteMode mode) {
@@ -73,26 +67,9 @@ Status DescribedWriter::write_tables(std::string_view lines) {
   for (const auto& [description, rows] : tables) {
     RS_ASSIGN_OR_RETURN(writer, writer_of(description));
     current_.table = writer->table();
-    const Status written = is_extension(description) ? writer->extend_for(rows.substr(1)) : writer->write(rows);
-    RS_RETURN_IF_ERROR(written.ok() ? writer->end_statement() : skip_if_dropped(description, written));
+    RS_RETURN_IF_ERROR(is_extension(description) ? writer->extend_for(rows.substr(1)) : writer->write(rows));
+    RS_RETURN_IF_ERROR(writer->end_statement());
   }
-  // A mark may follow deletions, and create their table again.
-  if (!tables.empty() && lines.starts_with('+') && marks.empty()) note_dropped_copies();
-  return Ok();
-}
-
-// The job has recorded these rows, so an error would keep it from reaching the mark that creates the copy again.
-Status DescribedWriter::skip_if_dropped(std::string_view description, const Status& written) {
-  if (error_id(written) != ErrorId::kDataLoss && error_id(written) != ErrorId::kTableUnfit) return written;
-  const StatusOr<std::optional<Table>> existing = read_table(&session_, current_.table, false);
-  if (!existing.ok() || existing->has_value()) return written;
-  RS_ASSIGN_OR_RETURN(source, described_table(description));
-  dropped_.try_emplace(
-      current_.table,
-      absl::StrCat(
-          "table ", current_.table.text(),
-          " has been dropped or renamed, so the job skips its changes; to copy it again, update the job with recopy=",
-          source.name.name, " after its source, or name the table there once more"));
   return Ok();
 }
 
@@ -127,7 +104,6 @@ Status DescribedWriter::prepare(std::string_view description) {
   const TableName& name = current_.table = target.table;
   const std::vector<std::string>& key = target.shape.key;
   std::erase_if(writers_, [&name](const auto& writer) { return writer.second->table() == name; });
-  dropped_.erase(name);
   RS_ASSIGN_OR_RETURN(existing, read_table(&session_, name, true));
   RS_ASSIGN_OR_RETURN(comment, comment_of(name));
   if (existing) {

@@ -24,8 +24,6 @@ class DescribedWriter {
 
  private:
   Status write_tables(std::string_view lines);
-  Status skip_if_dropped(std::string_view description, const Status& written);
-  void note_dropped_copies();
   StatusOr<Target> target_of(const SourceTable& source) const;
   StatusOr<TableWriter*> writer_of(std::string_view description);
   Status prepare(std::string_view description);
@@ -38,6 +36,5 @@ class DescribedWriter {
   Target& current_;
   std::vector<std::string>& notes_;
   std::map<std::string, std::unique_ptr<TableWriter>, std::less<>> writers_;  // By the description.
-  std::map<TableName, std::string> dropped_;  // The copies that are missing, and the notes that are still due.
 };
 }  // namespace rs::postgres

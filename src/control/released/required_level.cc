@@ -66,7 +66,11 @@ bool has_capture_setting_of_060(const Graph& graph) {
     for (const char* name : {"recopy", "bad_values", "messages", "failover"})
       if (end.ok() && end->settings.contains(name)) return true;
   }
-  return false;
+  return std::ranges::any_of(graph.tasks, [](const TaskSpec& task) {
+    const StatusOr<ExternalEnd> end =
+        decode_end(task.sink && task.sink->connector == "postgres" ? task.sink->config : "");
+    return end.ok() && end->settings.contains("triggers");
+  });
 }
 
 bool has_alert_or_new_source(const Graph& graph) {

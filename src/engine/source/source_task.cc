@@ -41,7 +41,8 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
           .waits =
               [this](const std::string& cause) {
                 if (health_) health_->note_outage(cause);
-                has_outage_ = !cause.empty() && awaits_input(graph_);
+                // The nodes of an earlier release could not read the END that reports it.
+                has_outage_ = !cause.empty() && awaits_input(graph_) && graph_.rules().isolates_failures;
                 world_.events->task_waits_for_server(id_, cause);
               },
           .schedule = world.rests ? &schedule_ : nullptr,

@@ -22,7 +22,7 @@ void fields_of(FollowedTable& followed, Fields& f) {
 
 template <class Fields>
 void fields_of(TableNotes& notes, Fields& f) {
-  f(notes.spellings, notes.last_number, notes.first_added, notes.edition, notes.recopies);
+  f(notes.spellings, notes.last_number, notes.first_added, notes.edition, notes.recopies, notes.has_lost_column);
 }
 
 namespace {

@@ -21,8 +21,9 @@ struct TableNotes {
   uint32_t last_number = 0;
   // Unless it is zero, the columns from this attnum on were added after the last copy, and older rows lack them.
   uint32_t first_added = 0;
-  uint32_t edition = 0;   // See in_edition().
-  uint32_t recopies = 0;  // How often recopy= has named the table at the last look.
+  uint32_t edition = 0;          // See in_edition().
+  uint32_t recopies = 0;         // How often recopy= has named the table at the last look.
+  bool has_lost_column = false;  // A sink may then have old values under the name of a new column.
   bool operator==(const TableNotes&) const = default;
 };
 

@@ -203,7 +203,7 @@ class RowWriter final : public ChangeWriter {
       const bool is_added = first_added != 0 && column.number >= first_added;
       if (place == kNotSent ? is_added
                             : has_same_values(found->type, column.type) && fits_copy(input.table, column, *found) &&
-                                  (!is_added || places.back() < place))
+                                  (!is_added || (!places.empty() && places.back() < place)))
         places.push_back(place);
       else if (is_unused(input, table, column.name) && !tables_[index].is_pending())
         remove_column(places.size(), &tables_.edit(index).table);

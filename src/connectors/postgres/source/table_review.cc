@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 
 #include "base/check.h"
 #include "base/error.h"
@@ -149,17 +150,18 @@ bool has_only_nulls(const SourceColumn& gained, const SourceTable& before, const
 
 // Returns the columns of `next` that were added since the last look, if they were null in all rows then. A column that
 // was added and dropped meanwhile would look like one of them in the stream. A row without a key is identified by all
-// its columns.
+// its columns. A label of a new enum may have been renamed since a change got it.
 std::vector<SourceColumn> null_columns(const SourceInput& input, const FollowedTable& followed, const SourceTable& next,
                                        const TableState& now) {
   const uint32_t last_number = followed.notes.last_number;
   if (!gains_columns(input) || input.table.capture.has_events || followed.stage != FollowedTable::Stage::kCopied ||
-      followed.table.key.empty() || last_number == 0)
+      followed.table.key.empty() || last_number == 0 || followed.notes.has_lost_column)
     return {};
   std::vector<SourceColumn> added;
   for (const SourceColumn& column : next.columns)
     if (column.number > last_number && column_named(followed.table, column.name) == nullptr &&
-        has_only_nulls(column, followed.table, now))
+        has_only_nulls(column, followed.table, now) &&
+        !std::ranges::contains(now.spellings | std::views::keys, column.type))
       added.push_back(column);
   return last_number + added.size() == now.last_number ? added : std::vector<SourceColumn>();
 }
@@ -312,6 +314,8 @@ StatusOr<std::string> review_table(const SourceInput& input, const TableState& n
   const bool is_rewritten = followed->files && !now.is_partitioned && *followed->files != files_of(now);
   RS_ASSIGN_OR_RETURN(next,
                       follows_any_change(input.table) ? whole : columns_to_read(input, before, whole, is_rewritten));
+  followed->notes.has_lost_column |= std::ranges::any_of(
+      before.columns, [&next](const SourceColumn& column) { return column_named(next, column.name) == nullptr; });
   SourceTable extended = before;
   if (rules.adds_null_columns && !is_rewritten)
     extended.columns.append_range(null_columns(input, *followed, next, now));
