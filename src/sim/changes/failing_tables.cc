@@ -167,7 +167,7 @@ class FailingEnds final : public ModeledEnds {
     Status restore(std::span<const LoggedSource> records) override {
       for (const auto& [record, place] : records) {
         RS_CHECK(absl::SimpleAtoi(record.position, &offset_), "a position is an offset");
-        note_position(record.epoch);
+        note_position(record.epoch, false);
       }
       return Ok();
     }
@@ -196,7 +196,7 @@ class FailingEnds final : public ModeledEnds {
     }
 
     std::string position() override {
-      note_position(task_->last[input_].next());
+      note_position(task_->last[input_].next(), clock_.now_ns() < task_->stopped_until_ns[input_] && !is_input_done(0));
       return absl::StrFormat("%08d", offset_);
     }
     Status read(const Split& split, Purpose, const Lines& lines) override {
@@ -213,12 +213,11 @@ class FailingEnds final : public ModeledEnds {
       return std::string_view(log_.text).substr(begin, end - begin);
     }
     // A pacer that has been replaced may still close an epoch, but cannot record it.
-    void note_position(Epoch epoch) {
+    void note_position(Epoch epoch, bool has_stopped) {
       if (history_end_) return;
       task_->last[input_] = epoch;
       Position& known = ends_.positions_[epoch.value][input_];
-      if (self_ >= known.pacer)
-        known = {self_, offset_, clock_.now_ns() < task_->stopped_until_ns[input_] && !is_input_done(0)};
+      if (self_ >= known.pacer) known = {self_, offset_, has_stopped || (self_ == known.pacer && known.has_stopped)};
     }
 
     FailingEnds& ends_;
