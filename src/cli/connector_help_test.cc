@@ -24,7 +24,8 @@ TEST(ConnectorHelp, EveryConnectorIsInHelpSchemaAndJobFiles) {
     EXPECT_NE(job_schema().find('"' + scheme + "\": {"), std::string::npos) << scheme;
     const JobFile file =
         parse_job_file("j", "apiVersion: rainstorm/v1\n" + end + ": { '" + scheme + "': " + value + " }");
-    EXPECT_TRUE(file.faults.empty()) << scheme;
+    EXPECT_EQ(file.faults.empty(), scheme != "table") << scheme;  // Only SQL can define a table that clients write.
+    if (!file.faults.empty()) return;
     EXPECT_EQ(end == "source" ? file.job.source.scheme : file.job.sink.scheme, scheme);
   };
   const auto name_for = [](std::string_view scheme, Location location) -> std::string {

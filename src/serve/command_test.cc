@@ -15,7 +15,7 @@ TEST(ClientCommands, SemicolonsWithinQuotesAndCommentsEndNoStatement) {
             3u);
   EXPECT_EQ(only_command("DECLARE c CURSOR FOR SUBSCRIBE v").value().cursor, "c");
   EXPECT_FALSE(only_command("SELECT 1; SELECT 2").ok());
-  EXPECT_EQ(pgwire::state_of(only_command("INSERT INTO v VALUES (1)").status()), "0A000");
+  EXPECT_EQ(pgwire::state_of(only_command("MERGE INTO v USING w ON true").status()), "0A000");
 }
 
 TEST(QueryShape, ConstantsOfConditionsBecomeParameters) {
@@ -32,23 +32,44 @@ TEST(QueryShape, ConstantsOfConditionsBecomeParameters) {
 }
 
 TEST(ClientCommands, RandomWordsAndValuesAreReadOrRefused) {
-  const std::vector<std::string> words = {"SELECT ",    "COPY ",
-                                          "TO ",        "STDOUT ",
-                                          "DECLARE ",   "CURSOR ",
-                                          "FOR ",       "SUBSCRIBE ",
-                                          "FETCH ",     "SET ",
-                                          "BEGIN ",     "EXPLAIN ",
-                                          "WHERE v = ", "v ",
-                                          "(",          ")",
-                                          ";",          ",",
-                                          "'",          "\"",
-                                          "E'\\",       "$a$",
-                                          "$1",         "--",
-                                          "/*",         "{",
-                                          "}",          "\xff",
-                                          "9",          "-",
-                                          "\n",         {0, 0, 0, 1},
-                                          {0, 0, 0, 0}, "\x7f\xff\xff\xff"};
+  const std::vector<std::string> words = {"SELECT ",
+                                          "COPY ",
+                                          "TO ",
+                                          "STDOUT ",
+                                          "DECLARE ",
+                                          "CURSOR ",
+                                          "FOR ",
+                                          "SUBSCRIBE ",
+                                          "FETCH ",
+                                          "SET ",
+                                          "BEGIN ",
+                                          "EXPLAIN ",
+                                          "WHERE v = ",
+                                          "v ",
+                                          "(",
+                                          ")",
+                                          ";",
+                                          ",",
+                                          "'",
+                                          "\"",
+                                          "E'\\",
+                                          "$a$",
+                                          "$1",
+                                          "--",
+                                          "/*",
+                                          "{",
+                                          "}",
+                                          "\xff",
+                                          "9",
+                                          "-",
+                                          "\n",
+                                          {0, 0, 0, 1},
+                                          {0, 0, 0, 0},
+                                          "\x7f\xff\xff\xff",
+                                          "INSERT INTO v ",
+                                          "VALUES ",
+                                          "UPDATE v SET v = ",
+                                          "ON CONFLICT "};
   std::mt19937_64 random(1);
   size_t statements = 0;
   for (int round = 0; round < 5'000; ++round) {
