@@ -40,6 +40,7 @@ TYPED_JOBS = {
     "src/node/jobs/requested_job.cc": 1,  # The request of another client.
     "src/sim/changes/changing_job.cc": 1,  # The simulator types its jobs.
     "src/sim/changes/failing_tables.cc": 1,
+    "src/sim/changes/written_tables.cc": 1,
     "src/sim/time/timed_job.cc": 1,
     "src/sql/bind/ends.cc": 1,  # The string after FROM.
 }

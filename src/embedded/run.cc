@@ -245,8 +245,7 @@ class EmbeddedRun {
   }
 
   Status resume_or_record_job() {
-    if (options_.fresh && !options_.accepts_loss)
-      RS_RETURN_IF_ERROR(check_no_written_rows(options_.state.value(), state_->job()));
+    if (options_.fresh) RS_RETURN_IF_ERROR(check_no_written_rows(options_, state_->job()));
     RS_RETURN_IF_ERROR(outputs_.lock());
     if (options_.fresh) RS_RETURN_IF_ERROR(outputs_.give_up(state_));
     RS_ASSIGN_OR_RETURN(record, state_->job());

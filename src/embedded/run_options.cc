@@ -47,9 +47,11 @@ Status check_same_options(const RunOptions& options, const StateJob& record, con
 }
 
 // A damaged record prevents a fresh start only if the job has had a port for commits.
-Status check_no_written_rows(const std::string& state, const StatusOr<std::optional<StateJob>>& record) {
+Status check_no_written_rows(const RunOptions& options, const StatusOr<std::optional<StateJob>>& record) {
+  if (options.accepts_loss) return Ok();
   const StatusOr<StoredPlan> stored = decode_plan(record.value_or(std::nullopt).value_or(StateJob()).plan);
-  if (!stored.ok() && io::read_secret(state + kViewsDirectory + "/rows" + table::kCommitAddressSuffix).ok())
+  if (!stored.ok() &&
+      io::read_secret(options.state.value() + kViewsDirectory + "/rows" + table::kCommitAddressSuffix).ok())
     return make_error(ErrorId::kWrittenRowsLost,
                       "the record of the job is damaged, and --fresh may discard rows that clients have written",
                       {{"next", "restore the state from a copy or a snapshot, or add --accept-loss"}});

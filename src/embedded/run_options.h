@@ -14,8 +14,8 @@ RunOptions with_memory(RunOptions options);  // Replaces a memory_bytes of zero 
 // limit.
 Status check_same_options(const RunOptions& options, const StateJob& record, const std::string& quarantine,
                           bool updates);
-// W5. `state` is the folder that has the record. Errors: kWrittenRowsLost.
-Status check_no_written_rows(const std::string& state, const StatusOr<std::optional<StateJob>>& record);
+// W5: --fresh needs --accept-loss if clients write tables of the recorded job. Errors: kWrittenRowsLost.
+Status check_no_written_rows(const RunOptions& options, const StatusOr<std::optional<StateJob>>& record);
 // Fails if a state with a quarantine had another line limit, which decided the lines that it has refused.
 Status check_same_bound(const RunOptions& options, const StateJob& record);
 

@@ -11,6 +11,7 @@ import { photograph } from "./picture";
 import { type Scene, withScene } from "./scene";
 import * as serving from "./serving";
 import * as watching from "./watching";
+import * as writing from "./writing";
 
 // The steps run in this order, on one cluster.
 const STEPS = [
@@ -37,7 +38,7 @@ const STEPS = [
   serving.chartsAQueryAndSurvivesAKill,
   serving.showsAndChangesThirtyViews,
   alerting.showsAnAlertAndAnUnfinishedSecond,
-  serving.writesRowsAsTheOwner,
+  writing.writesRowsAsTheOwner,
 ];
 
 const { values: options } = parseArgs({
