@@ -113,3 +113,45 @@ nav:
       - reference/commands.md
       - reference/errors.md
       - Operator protocol: internals/formats/operator.md
+  - Details:
+      - reference/details/jobs.md
+      - reference/details/terms.md
+      - reference/details/files.md
+      - reference/details/file-options.md
+      - reference/details/tables.md
+      - reference/details/rows.md
+      - reference/details/types.md
+      - reference/details/values.md
+      - reference/details/special-values.md
+      - reference/details/expressions.md
+      - reference/details/sql.md
+      - reference/details/joins.md
+      - reference/details/time.md
+      - reference/details/window-functions.md
+      - reference/details/changes.md
+      - reference/details/branches.md
+      - reference/details/partitions.md
+      - reference/details/backfills.md
+      - reference/details/programs.md
+      - reference/details/operators.md
+      - reference/details/quarantine.md
+      - reference/details/updates.md
+      - reference/details/failures.md
+      - reference/details/isolation-status.md
+      - reference/details/inspection.md
+      - reference/details/page-api.md
+      - reference/details/logs.md
+      - reference/details/parquet.md
+      - reference/details/excel.md
+      - reference/details/avro-protobuf.md
+      - reference/details/schemas.md
+      - reference/details/kafka.md
+      - reference/details/postgres.md
+      - reference/details/postgres-source.md
+      - reference/details/capture.md
+      - reference/details/copies.md
+      - reference/details/s3.md
+      - reference/details/iceberg.md
+      - reference/details/streams.md
+      - reference/details/spark.md
+      - reference/details/spark-differences.md

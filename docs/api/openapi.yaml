@@ -1514,7 +1514,7 @@ components:
         parts: { type: array, items: { $ref: "#/components/schemas/Part" }, description: "of a live job that serves views" }
     Part:
       type: object
-      description: "a view, a source or a sink (docs/internals/behavior/isolation-status.md)"
+      description: "a view, a source or a sink (docs/reference/details/isolation-status.md)"
       required: [kind, name, status]
       properties:
         kind: { type: string, enum: [view, source, sink] }

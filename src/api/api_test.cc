@@ -113,7 +113,7 @@ TEST_F(ApiTest, RevokingATokenEndsItsStreams) {
 }
 
 TEST_F(ApiTest, TheManualNeedsNoToken) {
-  for (const char* path : {"/manual/index.html", "/manual/concepts/time.html", "/manual/internals/behavior/time.html"})
+  for (const char* path : {"/manual/index.html", "/manual/concepts/time.html", "/manual/reference/details/time.html"})
     EXPECT_NE(call(served.tcp, {.target = path}).body.find("<title>"), std::string::npos) << path;
   for (const char* path : {"/manual", "/manual/"}) EXPECT_EQ(call(served.tcp, {.target = path}).status, 302) << path;
   for (const char* path : {"/manual/concepts", "/manual/../ui/app.js"})

@@ -1,4 +1,4 @@
-// How each view, source and sink of a job is doing (docs/internals/behavior/isolation-status.md).
+// How each view, source and sink of a job is doing (docs/reference/details/isolation-status.md).
 // node/jobs/part_statuses.h computes it.
 #pragma once
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The file beside the directory of a job's views that tells other processes how the job is doing
-// (docs/internals/behavior/isolation-status.md#the-status-file). `views` is the path of that directory.
+// (docs/reference/details/isolation-status.md#the-status-file). `views` is the path of that directory.
 #pragma once
 #include <cstdint>
 #include <map>

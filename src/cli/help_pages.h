@@ -245,7 +245,7 @@ tail: needs pyarrow, and its logs may only grow: a rotation stops the job.
 Not supported: hydfs:, stream:, postgres:, tail:s3:, --rate, --on-error
 quarantine, --fresh, --plan, --profile, --ui, --update, --retry-for, operators
 and limits for programs. docs/guides/spark.md says when to use which engine, and
-docs/internals/behavior/spark-differences.md has the full list.
+docs/reference/details/spark-differences.md has the full list.
 
   rainstorm export spark 'file:wiki.txt | words | count > file:n.tsv' > job.py
   rainstorm run --engine spark=yarn 'csv:s3://shop/sales/ | by city | count'

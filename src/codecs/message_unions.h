@@ -1,4 +1,4 @@
-// How a value of a union names its branch in JSON (docs/internals/behavior/avro-protobuf.md). A record has the tag as
+// How a value of a union names its branch in JSON (docs/reference/details/avro-protobuf.md). A record has the tag as
 // its first member, as in {"_branch":"Deposit","amount":7}. Any other value is wrapped, as in
 // {"_branch":"long","value":7}.
 #pragma once

@@ -1,5 +1,5 @@
 // The graph of a job as its author knows it: sources, tables, views and sinks by name, and how each is doing
-// (docs/internals/behavior/page-api.md#the-graph). Pure.
+// (docs/reference/details/page-api.md#the-graph). Pure.
 #pragma once
 #include <string>
 

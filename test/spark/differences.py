@@ -1,6 +1,6 @@
 """The ways in which Spark may differ from the embedded engine.
 
-docs/internals/behavior/spark-differences.md states each of them.
+docs/reference/details/spark-differences.md states each of them.
 """
 from __future__ import annotations
 

@@ -10,7 +10,7 @@ from typing import Any
 
 from tools.manual.pages import CONSOLE_BLOCK, LINK, ROOT, examples_in, is_relative
 
-PUBLISHED_INTERNALS = ("internals/behavior/", "internals/formats/operator.md")
+PUBLISHED_INTERNALS = ("internals/formats/operator.md",)
 UNUSED_FILES = ("sitemap.xml*", "404.html", "assets/**/*.map", "assets/images/*", "assets/javascripts/lunr/**/*.js")
 NOTICE = Path("/usr/share/doc/mkdocs-material/copyright")
 

@@ -1,4 +1,4 @@
-// Finds the table on a sheet, and spells its rows as JSON (docs/internals/behavior/excel.md). States hold offsets into
+// Finds the table on a sheet, and spells its rows as JSON (docs/reference/details/excel.md). States hold offsets into
 // that text, so it changes only with the rules of a job.
 #pragma once
 #include <cstdint>

@@ -1,5 +1,5 @@
 // How a csv: sink marks what a reader would otherwise drop or change, and how a csv: source recognizes those marks.
-// All of them are valid CSV for other programs (docs/internals/behavior/tables.md).
+// All of them are valid CSV for other programs (docs/reference/details/tables.md).
 #pragma once
 #include <string>
 #include <string_view>

@@ -1,5 +1,5 @@
 // Derives the status of each view, source and sink of a job from the reports of its processes
-// (docs/internals/behavior/isolation-status.md). Pure.
+// (docs/reference/details/isolation-status.md). Pure.
 #pragma once
 #include <optional>
 #include <vector>

@@ -1,4 +1,4 @@
-// Chooses how the Avro files of a table are decoded (docs/internals/behavior/avro-protobuf.md).
+// Chooses how the Avro files of a table are decoded (docs/reference/details/avro-protobuf.md).
 #pragma once
 #include <functional>
 #include <string>

@@ -1,5 +1,5 @@
 // The functions that the planner adds to a comparison with an IP address or a range of them
-// (docs/internals/behavior/values.md).
+// (docs/reference/details/values.md).
 #include <optional>
 #include <vector>
 

@@ -1,4 +1,4 @@
-// Infers the year of a time that is written without one, as in syslog (docs/internals/behavior/time.md).
+// Infers the year of a time that is written without one, as in syslog (docs/reference/details/time.md).
 #pragma once
 #include <cstdint>
 #include <optional>

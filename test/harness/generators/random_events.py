@@ -2,7 +2,7 @@
 
 The SQL reads the rows from the tables l and r, and the fixed windows from w0 and w1. Those tables have a late row only if the job
 has windows, and then with the watermark that it met. Windows and lateness are computed here from their definitions in
-docs/internals/behavior/time.md.
+docs/reference/details/time.md.
 """
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """Seeded random tables, and jobs on them with the SQL that must give the same rows.
 
 An expression has one text for both engines.
-The generator avoids the differences that docs/internals/behavior/expressions.md lists.
+The generator avoids the differences that docs/reference/details/expressions.md lists.
 """
 from __future__ import annotations
 

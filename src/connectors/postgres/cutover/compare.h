@@ -1,4 +1,4 @@
-// Compares a copy with its source while both are in use (docs/internals/behavior/copies.md#comparing-a-copy).
+// Compares a copy with its source while both are in use (docs/reference/details/copies.md#comparing-a-copy).
 #pragma once
 #include <cstdint>
 #include <functional>
