@@ -27,7 +27,7 @@ rs_module(views    USES rows storage)
 rs_module(operators UNITS /stats/ "/(planning|aggregate)/" "/(weighted|gate|debezium)/" "/(window|join)/" /over/
           "/(reshape|limit|flatten|recurse)/" USES engine views LIBS absl::btree)
 include(cmake/connectors.cmake)
-rs_module(connectors WITHOUT ${omitted_connector_sources} UNITS "/library/|without_libraries" /source/ /postgres/ "/(kafka|s3)/" /iceberg/
+rs_module(connectors WITHOUT ${omitted_connector_sources} UNITS "/library/|without_libraries" /capture/ /mysql/ /source/ /postgres/ "/(kafka|s3)/" /iceberg/
           USES engine codecs views LIBS connector_libraries)
 rs_module(plan     UNITS "/(bind|sample)/" USES operators connectors)
 rs_module(lifecycle USES plan)

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "base/check.h"
+#include "connectors/capture/change_writer.h"
+#include "connectors/capture/row_lines.h"
 #include "connectors/kafka/debezium/envelope.h"
 #include "connectors/postgres/described_rows.h"
-#include "connectors/postgres/source/change_writer.h"
-#include "connectors/postgres/source/row_lines.h"
 
 namespace rs::postgres {
 namespace {

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "connectors/backfill_source.h"
+#include "connectors/capture/planned_settings.h"
 #include "connectors/changes.h"
 #include "connectors/empty_source.h"
 #include "connectors/external/resolve.h"
@@ -11,7 +12,6 @@
 #include "connectors/file/sink_task.h"
 #include "connectors/joined_source.h"
 #include "connectors/kafka/schemas/settings.h"
-#include "connectors/postgres/source/planned_settings.h"
 #include "connectors/registry.h"
 #include "connectors/stream/keyed_sink.h"
 #include "connectors/table/table.h"

@@ -4,9 +4,9 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/capture/table_rows.h"
 #include "connectors/external/configured_connections.h"
 #include "connectors/external/source_ends.h"
-#include "connectors/postgres/source/table_rows.h"
 #include "embedded/state_record.h"
 #include "io/real/call_threads.h"
 #include "io/real/credential_sources.h"

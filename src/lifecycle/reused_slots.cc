@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "connectors/postgres/source/subscription.h"
+#include "connectors/capture/subscription.h"
 
 namespace rs {
 namespace {

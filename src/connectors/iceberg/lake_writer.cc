@@ -8,9 +8,9 @@
 #include "base/failpoint.h"
 #include "base/hash.h"
 #include "base/variants.h"
+#include "connectors/capture/row_lines.h"
 #include "connectors/external/backoff.h"
 #include "connectors/postgres/described_rows.h"
-#include "connectors/postgres/source/row_lines.h"
 #include "engine/errors/row_framing.h"
 #include "format/text/scan.h"
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 
+#include "connectors/capture/source_table.h"
 #include "connectors/external/external.h"
 #include "connectors/kafka/client.h"
-#include "connectors/postgres/source/source_table.h"
 #include "format/json/scanner.h"
 
 namespace rs {

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "connectors/capture/row_lines.h"
 #include "connectors/postgres/column_types.h"
-#include "connectors/postgres/source/row_lines.h"
 
 namespace rs::postgres {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/status.h"
+#include "connectors/capture/source_table.h"
 #include "connectors/external/connection.h"
-#include "connectors/postgres/source/source_table.h"
 #include "connectors/postgres/sql_connection.h"
 #include "connectors/postgres/table.h"
 #include "connectors/table_shape.h"

@@ -5,7 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/fields.h"
-#include "connectors/postgres/source/row_lines.h"
+#include "connectors/capture/row_lines.h"
 #include "connectors/postgres/statements.h"
 
 namespace rs::postgres {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "connectors/postgres/source/source_table.h"
+#include "connectors/capture/source_table.h"
 #include "connectors/table_shape.h"
 
 namespace rs::postgres {

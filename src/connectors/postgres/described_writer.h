@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "connectors/capture/source_table.h"
 #include "connectors/postgres/incomplete_copies.h"
-#include "connectors/postgres/source/source_table.h"
 #include "connectors/postgres/table_writer.h"
 
 namespace rs::postgres {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/capture/row_lines.h"
 #include "connectors/postgres/advice.h"
 #include "connectors/postgres/batch_statements.h"
 #include "connectors/postgres/batch_writer.h"
@@ -13,7 +14,6 @@
 #include "connectors/postgres/column_types.h"
 #include "connectors/postgres/copied_types.h"
 #include "connectors/postgres/described_rows.h"
-#include "connectors/postgres/source/row_lines.h"
 #include "connectors/postgres/statements.h"
 #include "connectors/postgres/triggers.h"
 

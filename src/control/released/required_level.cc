@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 
+#include "connectors/capture/source_table.h"
 #include "connectors/external/external.h"
 #include "connectors/kafka/schemas/settings.h"
-#include "connectors/postgres/source/source_table.h"
 #include "connectors/sample/sample.h"
 #include "connectors/table/table.h"
 #include "control/release_level.h"

@@ -3,7 +3,7 @@
 #pragma once
 #include <cstddef>
 
-#include "connectors/postgres/source/planned_settings.h"
+#include "connectors/capture/planned_settings.h"
 #include "plan/job.h"
 
 namespace rs {

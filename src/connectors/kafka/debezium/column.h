@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "connectors/capture/source_table.h"
 #include "connectors/kafka/debezium/connect_schema.h"
-#include "connectors/postgres/source/source_table.h"
 
 namespace rs::debezium {
 class Column {

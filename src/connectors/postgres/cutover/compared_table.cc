@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "connectors/postgres/source/row_lines.h"
+#include "connectors/capture/row_lines.h"
 #include "connectors/postgres/statements.h"
 
 namespace rs::postgres {

@@ -6,13 +6,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
+#include "connectors/capture/partitions.h"
+#include "connectors/capture/table_review.h"
 #include "connectors/external/resolve.h"
 #include "connectors/postgres/address.h"
 #include "connectors/postgres/catalog.h"
 #include "connectors/postgres/described_rows.h"
-#include "connectors/postgres/source/partitions.h"
 #include "connectors/postgres/source/source_catalog.h"
-#include "connectors/postgres/source/table_review.h"
 
 namespace rs::postgres {
 namespace {

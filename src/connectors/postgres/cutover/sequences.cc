@@ -7,7 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
-#include "connectors/postgres/source/row_lines.h"
+#include "connectors/capture/row_lines.h"
 #include "connectors/postgres/statements.h"
 
 namespace rs::postgres {

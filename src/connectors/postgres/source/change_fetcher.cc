@@ -10,11 +10,11 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
-#include "connectors/postgres/source/fetcher.h"
+#include "connectors/capture/fetcher.h"
+#include "connectors/capture/table_copier.h"
+#include "connectors/capture/table_review.h"
 #include "connectors/postgres/source/server_upgrade.h"
 #include "connectors/postgres/source/slot_checks.h"
-#include "connectors/postgres/source/table_copier.h"
-#include "connectors/postgres/source/table_review.h"
 
 namespace rs::postgres {
 namespace {

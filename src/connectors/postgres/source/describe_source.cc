@@ -7,12 +7,12 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/capture/event_lines.h"
+#include "connectors/capture/partitions.h"
+#include "connectors/capture/row_lines.h"
+#include "connectors/capture/table_review.h"
 #include "connectors/postgres/described_rows.h"
-#include "connectors/postgres/source/event_lines.h"
-#include "connectors/postgres/source/partitions.h"
-#include "connectors/postgres/source/row_lines.h"
 #include "connectors/postgres/source/sql_snapshot.h"
-#include "connectors/postgres/source/table_review.h"
 #include "connectors/postgres/statements.h"
 
 namespace rs::postgres {

@@ -13,8 +13,8 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/capture/table_review.h"
 #include "connectors/postgres/database.h"
-#include "connectors/postgres/source/table_review.h"
 #include "connectors/postgres/source/upstream.h"
 #include "io/sim/random.h"
 

@@ -1,4 +1,4 @@
-#include "connectors/postgres/source/history.h"
+#include "connectors/capture/history.h"
 
 #include <gtest/gtest.h>
 

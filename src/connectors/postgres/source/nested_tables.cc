@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "connectors/postgres/source/partitions.h"
-#include "connectors/postgres/source/subscription.h"
+#include "connectors/capture/partitions.h"
+#include "connectors/capture/subscription.h"
 
 namespace rs::postgres {
 Status check_nested_tables(std::string_view config, std::span<const SourceAddress> sources,

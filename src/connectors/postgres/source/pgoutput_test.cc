@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_replace.h"
+#include "connectors/capture/row_lines.h"
 #include "connectors/postgres/source/fake_upstream.h"
-#include "connectors/postgres/source/row_lines.h"
 
 namespace rs::postgres {
 namespace {

@@ -1,7 +1,7 @@
 // Whether pg_upgrade has moved the job's slot to a new log, and whether the job can have missed anything by that
 // (docs/internals/design/postgres.md#the-replication-slot).
 #pragma once
-#include "connectors/postgres/source/position.h"
+#include "connectors/capture/position.h"
 #include "connectors/postgres/sql_session.h"
 
 namespace rs::postgres {

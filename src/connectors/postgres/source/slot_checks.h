@@ -2,7 +2,7 @@
 #pragma once
 #include <string>
 
-#include "connectors/postgres/source/position.h"
+#include "connectors/capture/position.h"
 
 namespace rs::postgres {
 constexpr const char* kLostTransactions = "belongs to a server that has lost transactions";

@@ -10,8 +10,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
-#include "connectors/postgres/source/partitions.h"
-#include "connectors/postgres/source/table_review.h"
+#include "connectors/capture/partitions.h"
+#include "connectors/capture/table_review.h"
 #include "connectors/postgres/statements.h"
 #include "connectors/postgres/value_converter.h"
 

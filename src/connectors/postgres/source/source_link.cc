@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
 #include "base/rules.h"
-#include "connectors/postgres/source/row_lines.h"
+#include "connectors/capture/row_lines.h"
 
 namespace rs::postgres {
 namespace {

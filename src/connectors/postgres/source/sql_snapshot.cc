@@ -7,8 +7,8 @@
 #include "absl/strings/substitute.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "connectors/postgres/source/fetcher.h"
-#include "connectors/postgres/source/table_review.h"
+#include "connectors/capture/fetcher.h"
+#include "connectors/capture/table_review.h"
 #include "connectors/postgres/statements.h"
 
 namespace rs::postgres {

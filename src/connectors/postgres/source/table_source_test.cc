@@ -5,11 +5,11 @@
 #include <cstdlib>
 
 #include "base/variants.h"
+#include "connectors/capture/fetcher.h"
 #include "connectors/changes.h"
 #include "connectors/connector_rig.h"
 #include "connectors/external/test_external.h"
 #include "connectors/postgres/source/fake_upstream.h"
-#include "connectors/postgres/source/fetcher.h"
 #include "format/text/scan.h"
 
 namespace rs::postgres {

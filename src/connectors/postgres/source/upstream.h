@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "base/released/revision.h"
+#include "connectors/capture/source_table.h"
 #include "connectors/external/connection.h"
 #include "connectors/postgres/source/pgoutput.h"
-#include "connectors/postgres/source/source_table.h"
 
 namespace rs::postgres {
 // What the present plan of a job does with the rows of an input.
