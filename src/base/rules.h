@@ -263,5 +263,14 @@ struct Rules {
   bool copies_tables_exactly = true;
   // The schema beside Debezium's JSON gives the columns their types, and a column of JSON is no string, also in Avro.
   bool has_debezium_types = true;
+
+  // Cases in which earlier jobs answer wrongly, and at most warn.
+
+  // A job is refused at its start if its stages would compute a wrong answer.
+  bool refuses_misleading_jobs = true;
+  // A row is read or compared in the right way, or else is a bad line, where earlier jobs have taken a guess.
+  bool rejects_ambiguous_rows = true;
+  // A source or a sink stops, or protects its data, where it would otherwise lose or change rows unnoticed.
+  bool guards_external_data = true;
 };
 }  // namespace rs

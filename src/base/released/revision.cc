@@ -22,6 +22,7 @@ constexpr void before_revision_5(Rules& r) {
   r.reads_footer_totals = r.has_circuits = r.has_binary_rows = r.lists_current_rows = false;
   r.isolates_failures = r.copies_tables_exactly = r.has_debezium_types = false;
   r.reads_money_by_locale = r.keeps_values_in_events = r.adds_null_columns = false;
+  r.refuses_misleading_jobs = r.rejects_ambiguous_rows = r.guards_external_data = false;
 }
 
 constexpr void before_revision_4(Rules& r) { r.bounds_live_joins = r.has_source_lanes = r.logs_results_once = false; }
