@@ -11,6 +11,7 @@
 #include "connectors/capture/row_lines.h"
 #include "connectors/kafka/debezium/envelope.h"
 #include "connectors/postgres/described_rows.h"
+#include "connectors/postgres/source/pgoutput.h"
 
 namespace rs::postgres {
 namespace {
@@ -31,7 +32,7 @@ void read_server(const std::string& text, bool has_events) {
   FollowedTables tables(&subscription, &position);
   BatchBuilder builder(subscription.inputs, false);
   const auto writer = has_events ? make_event_writer(&subscription, &tables, &builder, [](auto) { return Ok(); })
-                                 : make_row_writer(&tables, &builder);
+                                 : make_row_writer(&tables, &builder, true);
   const Relation relation{1, table.name, table.columns, {"k"}, false, 1};
   StreamMessage message;
   std::string buffer;
@@ -42,7 +43,7 @@ void read_server(const std::string& text, bool has_events) {
     if (is_decoded && message.kind == StreamMessage::Kind::kMessage) writer->add_message(message, {1});
     if (is_decoded && message.kind > StreamMessage::Kind::kRelation && !message.tables.empty() && has_width(message, 2))
       if (!writer->add_change(relation, message, {1}).ok()) return;
-    if (!take_copied_row(table, part, &buffer, &cells).ok()) continue;
+    if (!decode_copy_row(&buffer.assign(part), &cells) || cells.size() != 2) continue;
     writer->add_copied(0, cells);
     std::string line;
     put_row_line(table, cells, &line);

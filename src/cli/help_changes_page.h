@@ -5,6 +5,7 @@
 namespace rs {
 inline constexpr HelpPage kChangesPage = {"changes", "results that follow updates and deletions",
                                           R"page(  postgres://db/table changes=on|events
+  mysql://db/table changes=on|events
   json:SOURCE changes=debezium [key=COLUMN,...]
   SOURCE changes=upserts [key=COLUMN,...]
   SOURCE changes=weights

@@ -8,8 +8,8 @@ inline constexpr HelpPage kConnectionsPage = {
     R"page(rainstorm check --connect JOB    try the job's servers, and change nothing
   --cluster DIR, --node NODE     try them from every node, or from that one
 
-After kafka://, postgres:// and https://, a HOST with a dot or a port is
-an address, and so is localhost. Any other HOST names a connection. In
+After kafka://, postgres://, mysql:// and https://, a HOST with a dot or a port
+is an address, and so is localhost. Any other HOST names a connection. In
 s3://NAME/KEY, NAME is a connection if there is one, and otherwise a bucket.
 A job never contains a password.
 
@@ -26,6 +26,11 @@ On a cluster, each node reads its own file (the setting `connections`).
     type: postgres
     host: db.example.com             # also port, database, user, password,
     sslmode: verify-full             # sslrootcert, sslcert, sslkey, passfile
+  shop:
+    type: mysql
+    host: [m1.example.com, m2.example.com]   # the first that responds
+    user: app                        # also port, database, password,
+    sslmode: verify-ca               # sslrootcert, sslcert, sslkey
   logs:
     type: s3
     bucket: acme-logs                # default: the name of the connection
@@ -44,10 +49,10 @@ On a cluster, each node reads its own file (the setting `connections`).
     headers: { Authorization: Bearer TOKEN }
 
 What a connection leaves out, and all that an address needs, comes from the
-usual places: the PG* variables and ~/.pgpass; the AWS_* variables and ~/.aws;
-and for a Kafka address, the file that RAINSTORM_KAFKA_PROPERTIES names. A node
-uses its own credentials for an address only if PGHOST and PGPORT, or
-bootstrap.servers, name that address.
+usual places: the PG* variables and ~/.pgpass; MYSQL_HOST, MYSQL_TCP_PORT and
+MYSQL_PWD; the AWS_* variables and ~/.aws; and for a Kafka address, the file
+that RAINSTORM_KAFKA_PROPERTIES names. A node uses its own credentials for an
+address only if PGHOST and PGPORT, or bootstrap.servers, name that address.
 
 Without an access key, S3 and Amazon MSK use a role: a web identity
 (AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE), a container's credentials, or,

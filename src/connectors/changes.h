@@ -11,7 +11,7 @@
 namespace rs {
 enum class ChangeFormat : uint8_t {
   kNone,
-  kEvents,    // Each row describes a change of a PostgreSQL table. These rows are only appended.
+  kEvents,    // Each row describes a change of a table of a database. These rows are only appended.
   kWeights,   // Each row has the column `weight`, which is negative in a deletion.
   kUpserts,   // A row replaces the one with the same key. It is written changes=upserts or changes=on.
   kDebezium,  // The same, in Debezium's envelope. Only a source has it.

@@ -166,13 +166,13 @@ ExternalSinkContext JobConnectors::external_context(TaskId task, Incarnation sel
   bool stays_in_postgres = spec.connector == "postgres";
   for (size_t input = 0; input < graph_.inputs(); ++input) {
     const SourceBinding& source = graph_.source_of(input);
-    context.follows_tables |= source.connector == "postgres" && source.endless;
+    context.follows_tables |= reads_database(source.connector) && source.endless;
     stays_in_postgres &= source.connector == "postgres";
   }
   if (stays_in_postgres)
     context.end.settings[postgres::kOnlySources] = graph_.inputs() == 1 ? graph_.source.config : "";
   const StatusOr<ExternalEnd> source =
-      decode_end(graph_.inputs() == 1 && graph_.source.connector == "postgres" ? graph_.source.config : "");
+      decode_end(graph_.inputs() == 1 && reads_database(graph_.source.connector) ? graph_.source.config : "");
   if (source.ok() && change_format_of(source->settings) == ChangeFormat::kEvents)
     context.end.settings[postgres::kEventReplay] = setting_of(source->settings, "replay");
   return context;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "connectors/capture/planned_settings.h"
 
 namespace rs {
 namespace {
@@ -57,7 +58,7 @@ std::vector<uint64_t> ranks_of_inputs(const Graph& graph, const std::vector<uint
 
 std::vector<size_t> tables_before(const Graph& graph, size_t input) {
   // The tables of one database share a connection, which stalls unless all of them are read.
-  if (!reports_caught_up(graph) || graph.source_of(input).connector == "postgres") return {};
+  if (!reports_caught_up(graph) || reads_database(graph.source_of(input).connector)) return {};
   std::vector<Inputs> of_tasks(graph.tasks.size());
   Inputs events, tables;
   for (size_t index = 0; index < graph.tasks.size(); ++index) {

@@ -5,4 +5,5 @@ namespace rs {
 KafkaLibrary* linked_kafka() { return nullptr; }
 PostgresLibrary* linked_postgres() { return nullptr; }
 S3Library* linked_s3() { return nullptr; }
+postgres::SourceLibrary* linked_mysql() { return nullptr; }
 }  // namespace rs

@@ -8,9 +8,9 @@
 
 namespace rs {
 namespace {
-// It is empty unless the source follows tables of PostgreSQL.
+// It is empty unless the source follows tables of a database.
 std::string replication_slot_of(const SourceBinding& source) {
-  const StatusOr<ExternalEnd> end = decode_end(source.connector == "postgres" ? source.config : "");
+  const StatusOr<ExternalEnd> end = decode_end(reads_database(source.connector) ? source.config : "");
   if (!end.ok()) return "";
   const StatusOr<postgres::Subscription> subscription = postgres::subscription_of(*end, {});
   return subscription.ok() ? subscription->slot : "";
@@ -78,8 +78,11 @@ Status too_many_inputs(bool counts_first_tables) {
 
 std::set<std::string> replication_slots_of(const Graph& graph) {
   std::set<std::string> names;
-  for (size_t input = 0; input < graph.inputs(); ++input) names.insert(replication_slot_of(graph.source_of(input)));
-  for (const JoinedInput& input : graph.dropped_inputs) names.insert(replication_slot_of(input.source));
+  const auto add = [&names](const SourceBinding& source) {
+    if (source.connector == "postgres") names.insert(replication_slot_of(source));
+  };
+  for (size_t input = 0; input < graph.inputs(); ++input) add(graph.source_of(input));
+  for (const JoinedInput& input : graph.dropped_inputs) add(input.source);
   names.erase("");
   return names;
 }

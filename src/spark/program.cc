@@ -61,7 +61,7 @@ class ProgramWriter {
     RS_ASSIGN_OR_RETURN(plan, plan_job(planned, {}, {.state = batches, .plans_partitions = false}));
     if (uses_changes(job_) || std::ranges::any_of(plan.segments, weighted::has_weighted_verb))
       return make_error(ErrorId::kNotInSpark,
-                        "Spark cannot run a job whose rows can be deleted, or that reads PostgreSQL",
+                        "Spark cannot run a job whose rows can be deleted, or that reads PostgreSQL or MySQL",
                         {{"next", "omit --engine spark"}});
     if (job_.sink.partitions == kSinglePartition) {  // The stages need not compute its partition.
       job_.sink.partitions.clear();

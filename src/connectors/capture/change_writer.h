@@ -24,10 +24,11 @@ struct Relation {
 
 // Where a change, a message or a copied row stands in the history of the server.
 struct ChangePlace {
-  Lsn commit = 0;            // Of the transaction, or else the place of the message or of the snapshot.
-  uint32_t transaction = 0;  // Its id, or zero.
-  uint64_t number = 0;       // Of the change within the transaction, from 1.
-  uint64_t time = 0;         // Of the commit, or else of the last look at the server. See unix_micros().
+  Lsn commit = 0;              // Of the transaction, or else the place of the message or of the snapshot.
+  uint64_t transaction = 0;    // Its id, or zero.
+  uint64_t number = 0;         // Of the change within the transaction, from 1.
+  uint64_t time = 0;           // Of the commit, or else of the last look at the server. See unix_micros().
+  std::string_view gtid = {};  // Of a transaction of MySQL.
 };
 
 // Tables are given by their indexes in FollowedTables.
@@ -50,7 +51,8 @@ class ChangeWriter {
 };
 
 // The arguments must outlive the result.
-std::unique_ptr<ChangeWriter> make_row_writer(FollowedTables* tables, BatchBuilder* builder);
+// With `defers_changes`, the changes of a table that is being copied may be later than its snapshot.
+std::unique_ptr<ChangeWriter> make_row_writer(FollowedTables* tables, BatchBuilder* builder, bool defers_changes);
 using DescribeTypes = std::function<Status(std::span<SourceColumn>)>;  // See Upstream.
 std::unique_ptr<ChangeWriter> make_event_writer(const Subscription* subscription, FollowedTables* tables,
                                                 BatchBuilder* builder, DescribeTypes describe_types);

@@ -2,7 +2,7 @@
 #pragma once
 #include <cstddef>
 
-#include "connectors/postgres/source/upstream.h"
+#include "connectors/capture/source_library.h"
 #include "engine/graph.h"
 
 namespace rs::postgres {

@@ -41,10 +41,9 @@ class CopyFetcher final : public Fetcher {
     if (!request.reads) return Fetched();
     if (snapshot_ == nullptr) RS_RETURN_IF_ERROR(start());
     do {
-      RS_ASSIGN_OR_RETURN(row, snapshot_->next_row());
-      if (!row) return Fetched();
-      if (row->empty()) return end_batch(true);
-      RS_RETURN_IF_ERROR(take_copied_row(table(), *row, &buffer_, &cells_));
+      RS_ASSIGN_OR_RETURN(copied, snapshot_->next_row(&cells_));
+      if (copied == Copied::kNothing) return Fetched();
+      if (copied == Copied::kEnd) return end_batch(true);
       put_row_line(table(), cells_, &lines_);
     } while (lines_.size() < batch_bytes_);
     return end_batch(false);
@@ -62,7 +61,7 @@ class CopyFetcher final : public Fetcher {
   const Subscription subscription_;
   const size_t batch_bytes_;
   std::unique_ptr<Snapshot> snapshot_;
-  std::string lines_, buffer_;
+  std::string lines_;
   Cells cells_;
 };
 }  // namespace
@@ -78,10 +77,4 @@ Status deliberate_outage(const std::string& why) {
 }
 
 bool is_deliberate(const Status& outage) { return outage.GetPayload(kDeliberatePayload).has_value(); }
-
-Status take_copied_row(const SourceTable& table, std::string_view row, std::string* buffer, Cells* cells) {
-  buffer->assign(row);
-  if (decode_copy_row(buffer, cells) && cells->size() == table.columns.size()) return Ok();
-  return make_error(ErrorId::kServerRefused, "PostgreSQL sent a malformed row of " + table.text());
-}
 }  // namespace rs::postgres

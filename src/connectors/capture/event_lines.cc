@@ -125,7 +125,9 @@ void EventLines::put_place(const Event& event, std::string* out) {
   out->append(",\"transaction\":");
   place.transaction == 0 ? void(out->append("null")) : absl::StrAppend(out, place.transaction);
   absl::StrAppend(out, ",\"position\":", place.commit, ",\"number\":", place.number, ",\"time\":", time_text_);
-  if (is_for_debezium_) absl::StrAppend(out, ",\"", kRecordMember, "\":", event.record);
+  if (!is_for_debezium_) return;
+  absl::StrAppend(out, ",\"", kRecordMember, "\":");
+  place.gtid.empty() ? absl::StrAppend(out, event.record) : rows::put_json_string(place.gtid, out);
 }
 
 // The columns of a table may change at any time, so their types are not final.

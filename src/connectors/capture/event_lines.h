@@ -7,7 +7,7 @@
 #include "connectors/capture/change_writer.h"
 
 namespace rs::postgres {
-// With RowsFor::kDebezium, an event ends with this member. It is the place of the change's own record.
+// With RowsFor::kDebezium, an event ends with this member. It is the place of the change's own record, or its GTID.
 constexpr char kRecordMember[] = "#record";
 
 struct Event {

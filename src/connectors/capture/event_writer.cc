@@ -117,8 +117,11 @@ class EventWriter final : public ChangeWriter {
   // With the full identity, the stream does not name the key, so it is the one that the catalog has now.
   Format format_for(size_t input, const Relation& relation, const std::vector<SourceColumn>& columns,
                     const TableState& state) const {
-    SourceTable table{
-        .database = inputs_[input].table.database, .name = relation.name, .oid = relation.oid, .has_types = true};
+    SourceTable table{.database = inputs_[input].table.database,
+                      .name = relation.name,
+                      .oid = relation.oid,
+                      .has_types = true,
+                      .is_mysql = inputs_[input].table.is_mysql};
     std::vector<size_t> places;
     std::multimap<uint32_t, uint32_t> key;
     for (size_t i = 0; i < columns.size(); ++i) {

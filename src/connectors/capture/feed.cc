@@ -50,9 +50,9 @@ bool Feed::start(std::span<const StoredPosition> stored, uint64_t reused) {
   recorded_ = {.durable = taken_.lsn, .start = taken_.history.start};
   recorded_ns_ = context_.clock->now_ns();
   if (!follows()) inspect_ns_ = recorded_ns_ + kInspectNs;  // A short read needs no second connection.
-  queue_.emplace(&threads_, "postgres-fetch",
+  queue_.emplace(&threads_, "table-fetch",
                  !has_inputs_ ? std::make_unique<SlotRemover>(&library_, subscription_)
-                 : follows()  ? make_change_fetcher(&library_, subscription_, taken_, batch_bytes_)
+                 : follows()  ? library_.make_fetcher(subscription_, taken_, batch_bytes_)
                               : make_copy_fetcher(&library_, subscription_, batch_bytes_),
                  context_.woken);
   return true;

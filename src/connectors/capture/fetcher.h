@@ -41,15 +41,10 @@ class Fetcher {
   virtual StatusOr<Fetched> fetch(const FetchRequest& request) = 0;
 };
 
-// A batch ends after about `batch_bytes`, or after twice as many within a transaction.
-std::unique_ptr<Fetcher> make_change_fetcher(SourceLibrary* library, Subscription subscription, ReadPosition position,
-                                             size_t batch_bytes);
+// For an input that is read once.
 std::unique_ptr<Fetcher> make_copy_fetcher(SourceLibrary* library, Subscription subscription, size_t batch_bytes);
 
 // An outage that the source has caused on purpose. The job reports it at once, since it costs work.
 Status deliberate_outage(const std::string& why);
 bool is_deliberate(const Status& outage);
-
-// Decodes a row that Upstream::receive() has returned. The cells refer to *buffer. Errors: kServerRefused.
-Status take_copied_row(const SourceTable& table, std::string_view row, std::string* buffer, Cells* cells);
 }  // namespace rs::postgres

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "connectors/postgres/source/pgoutput.h"
+#include "connectors/capture/stream_message.h"
 
 namespace rs::postgres {
 // It identifies a transaction even among servers whose logs have diverged. Zeros stand for none.

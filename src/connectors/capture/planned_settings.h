@@ -1,6 +1,12 @@
-// The settings by which the planner tells a PostgreSQL source how its job reads it. Users cannot write them.
+// The settings by which the planner tells the source of a database how its job reads it. Users cannot write them.
 #pragma once
 #include <cstdint>
+#include <string_view>
+
+namespace rs {
+// True for the schemes of the sources that read or follow the tables of a database.
+inline bool reads_database(std::string_view scheme) { return scheme == "postgres" || scheme == "mysql"; }
+}  // namespace rs
 
 namespace rs::postgres {
 constexpr char kWithTypes[] = "with types";      // See SourceTable::has_types.

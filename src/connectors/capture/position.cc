@@ -25,6 +25,11 @@ void fields_of(TableNotes& notes, Fields& f) {
   f(notes.spellings, notes.last_number, notes.first_added, notes.edition, notes.recopies, notes.has_lost_column);
 }
 
+template <class Fields>
+void fields_of(GtidProgress& gtids, Fields& f) {
+  f(gtids.finished, gtids.last, gtids.taken);
+}
+
 namespace {
 using Version = StoredPosition::Version;
 constexpr uint32_t kUnreadable = UINT32_MAX;               // As `copied_tables`, it makes earlier releases stop.
@@ -47,10 +52,12 @@ void fields_of(WholePosition& whole, Fields& f) {
 struct PositionNotes {
   uint32_t horizon = 0;
   std::vector<TableNotes> tables = {};  // For each of WholePosition::tables.
+  GtidProgress gtids = {};
 };
 template <class Fields>
 void fields_of(PositionNotes& notes, Fields& f) {
   f(notes.horizon, notes.tables);
+  f.tail(notes, &PositionNotes::gtids);
 }
 
 // Releases of the levels 11 and 12 keep this in the last entry of `versions`.
@@ -152,6 +159,7 @@ std::optional<WholePosition> read_position(const StoredPosition& stored, const S
   std::optional<PositionNotes> notes = unpacked<PositionNotes>(*notes_entry);
   if (!notes || notes->tables.size() != (whole->tables ? whole->tables->size() : 0)) return std::nullopt;
   whole->position.horizon = notes->horizon;
+  whole->position.gtids = std::move(notes->gtids);
   for (size_t i = 0; i < notes->tables.size(); ++i) whole->tables.value()[i].notes = std::move(notes->tables[i]);
   return whole;
 }
@@ -184,6 +192,7 @@ ReadPosition for_present_inputs(WholePosition whole, const Subscription& subscri
     if (i == whole.position.partial) position.partial = static_cast<uint32_t>(tables.size());
     if (i == whole.position.partial && is_gone(followed.place)) position.last_key.clear();
     followed.table.database = input.table.database;
+    followed.table.is_mysql = input.table.is_mysql;
     followed.table.has_types = input.table.has_types;
     followed.table.is_copied_exactly = input.table.is_copied_exactly;
     if (!is_gone(followed.place)) tables.push_back(std::move(followed));
@@ -207,7 +216,7 @@ StoredPosition store_position(const ReadPosition& position, const Subscription& 
   WholePosition whole{.position = position, .places = static_cast<uint32_t>(subscription.inputs.size())};
   if (has_tables) whole.tables = *position.tables;
   stored.versions.push_back({packed(std::move(whole)), kMarkOfWholePosition});
-  PositionNotes notes{position.horizon};
+  PositionNotes notes{.horizon = position.horizon, .gtids = position.gtids};
   if (has_tables) std::ranges::transform(*position.tables, std::back_inserter(notes.tables), &FollowedTable::notes);
   stored.versions.push_back({packed(std::move(notes)), kMarkOfNotes});
   FormerHistory former{position.history};

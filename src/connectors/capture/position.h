@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "connectors/capture/history.h"
-#include "connectors/postgres/source/upstream.h"
+#include "connectors/capture/source_library.h"
 
 namespace rs::postgres {
 // The OID and the file node of a table, or of each of its partitions, in ascending order.
@@ -53,6 +53,15 @@ struct FollowedTable {
 };
 using FollowedTableList = std::vector<FollowedTable>;
 
+// What a job has read of the binary log of MySQL.
+struct GtidProgress {
+  std::string finished = {};  // The set of the transactions that have been read to their end.
+  std::string last = {};      // The transaction that has begun last. History::last has its time.
+  // Unless that one is finished: how many of its changes have been read, by the OIDs of their tables.
+  std::vector<std::pair<uint32_t, uint64_t>> taken = {};
+  bool operator==(const GtidProgress&) const = default;
+};
+
 struct ReadPosition {
   // Positions share it until it changes. It is null for an input that is read once.
   std::shared_ptr<const FollowedTableList> tables = nullptr;
@@ -64,6 +73,7 @@ struct ReadPosition {
   History history = {};
   uint32_t horizon = 0;      // All transactions with lower ids have been read. It is zero if that is not known.
   bool is_complete = false;  // An input that is read once has ended.
+  GtidProgress gtids = {};
 
   bool has_pending_table() const;
   bool is_consistent() const { return lsn != 0 && lsn >= held_until && !has_pending_table(); }

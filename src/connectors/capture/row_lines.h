@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "connectors/capture/source_table.h"
-#include "connectors/postgres/source/pgoutput.h"
+#include "connectors/capture/stream_message.h"
 #include "format/data_type.h"
 
 namespace rs::postgres {

@@ -65,7 +65,8 @@ std::string first_member(const SourceInput& input, const SourceTable& table, uin
 
 class RowWriter final : public ChangeWriter {
  public:
-  RowWriter(FollowedTables* tables, BatchBuilder* builder) : tables_(*tables), builder_(*builder), screen_(tables) {}
+  RowWriter(FollowedTables* tables, BatchBuilder* builder, bool defers_changes)
+      : tables_(*tables), builder_(*builder), defers_changes_(defers_changes), screen_(tables) {}
 
   void begin_copy(size_t table, Lsn, bool) override { replace_rows(table, tables_[table].has_rows); }
 
@@ -246,7 +247,8 @@ class RowWriter final : public ChangeWriter {
     // A later change may have removed the value, and only a copy can get past it then.
     if ((leaves_key && !passes_screen(index, &old_row_)) || (has_new && !passes_screen(index, &new_row_)))
       return "has had a value that is too large or not UTF-8";
-    const bool is_deferred = tables_[index].is_pending() && !broken(Variant::kPostgresChangesBeforeCopy);
+    const bool is_deferred =
+        defers_changes_ && tables_[index].is_pending() && !broken(Variant::kPostgresChangesBeforeCopy);
     lines_.clear();
     if (leaves_key && has_whole_key(table, old_row_)) {
       format.lines.put_deletion(old_row_, &lines_);
@@ -266,6 +268,7 @@ class RowWriter final : public ChangeWriter {
 
   FollowedTables& tables_;
   BatchBuilder& builder_;
+  const bool defers_changes_;
   ValueScreen screen_;
   std::vector<std::optional<Format>> formats_;
   std::map<size_t, std::string> deferred_;
@@ -278,7 +281,7 @@ class RowWriter final : public ChangeWriter {
 };
 }  // namespace
 
-std::unique_ptr<ChangeWriter> make_row_writer(FollowedTables* tables, BatchBuilder* builder) {
-  return std::make_unique<RowWriter>(tables, builder);
+std::unique_ptr<ChangeWriter> make_row_writer(FollowedTables* tables, BatchBuilder* builder, bool defers_changes) {
+  return std::make_unique<RowWriter>(tables, builder, defers_changes);
 }
 }  // namespace rs::postgres

@@ -42,6 +42,7 @@ void fields_of(PlannedTable& stored, Fields& f) {
   for (PlannedColumn& each : stored.columns) f(each.column.element_type, each.column.delimiter);
   if (stored.format >= '3') f(table.capture);
   if (stored.format >= '4') f(table.is_copied_exactly, table.generated_columns);
+  if (stored.format >= '5') f(table.is_mysql, table.first_gtids);
 }
 
 bool is_usable(const SourceTable& table) {
@@ -61,6 +62,7 @@ std::string encode_source_table(const SourceTable& table) {
   RS_CHECK(is_usable(table) && (table.has_types || !table.needs_capture_level()), "the table has been described");
   PlannedTable stored{table.needs_capture_level() ? '3' : table.has_types ? '2' : '1', table};
   if (table.is_copied_exactly) stored.format = '4';
+  if (table.is_mysql) stored.format = '5';
   for (const SourceColumn& column : table.columns) stored.columns.push_back({column});
   return std::string(kSourceTableTag) + write_fields(std::move(stored));
 }
@@ -69,8 +71,8 @@ StatusOr<SourceTable> decode_source_table(std::string_view bytes) {
   PlannedTable stored;
   const bool is_read = bytes.starts_with(kSourceTableTag) && read_fields(bytes.substr(kSourceTableTag.size()), &stored);
   for (PlannedColumn& each : stored.columns) stored.table.columns.push_back(std::move(each.column));
-  if (is_read && stored.format >= '1' && stored.format <= '4' && is_usable(stored.table)) return stored.table;
-  return make_error(ErrorId::kStateDamaged, "could not decode the stored description of the PostgreSQL source");
+  if (is_read && stored.format >= '1' && stored.format <= '5' && is_usable(stored.table)) return stored.table;
+  return make_error(ErrorId::kStateDamaged, "could not decode the stored description of the source's table");
 }
 
 bool SourceTable::matches(const TableName& table) const {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -63,6 +64,9 @@ struct SourceTable {
   bool is_copied_exactly = false;
   std::vector<std::string> generated_columns = {};  // Those among the planned columns of such a table.
 
+  bool is_mysql = false;         // The schema of its name is then its database, and `database` is empty.
+  std::string first_gtids = {};  // With copy=none: the transactions of MySQL that are older than the job.
+
   bool operator==(const SourceTable&) const = default;
   bool is_followed() const { return oid != 0 || capture.is_pattern; }
   bool needs_capture_level() const { return capture != Capture() || (oid != 0 && key.empty()); }
@@ -77,6 +81,11 @@ bool has_valid_columns(const SourceTable& table);                   // Their nam
 // What decides the text of values, such as the labels of an enum. Each pair has the OID of a column's type, and a hash
 // that is gone once some stored value of that type has another text. They are in ascending order.
 using Spellings = std::vector<std::pair<uint32_t, uint32_t>>;
+
+// Why a table cannot be followed, and what to do about it.
+struct Obstacle {
+  std::string why, next;
+};
 
 // A table as the catalog describes it now.
 struct TableState {
@@ -114,6 +123,8 @@ struct TableState {
   uint32_t last_number = 0;  // The highest attnum that a column has had, even one that was dropped.
   Spellings spellings = {};
   std::map<uint32_t, std::set<std::string, std::less<>>> labels = {};  // Of the enums in its columns, by their OIDs.
+  std::optional<Obstacle> obstacle = {};                               // One that the other members cannot express.
+  bool has_ordered_key = true;                                         // A copy can continue after any of its keys.
 
   bool has_full_identity() const;
 };

@@ -2,11 +2,13 @@
 #pragma once
 #include <string>
 
+#include "connectors/capture/source_library.h"
 #include "connectors/external/external.h"
-#include "connectors/postgres/source/upstream.h"
+#include "connectors/postgres/address.h"
 
 namespace rs::postgres {
-SourceLibrary& source_library(const ExternalAccess& access);
+StatusOr<TablePath> parse_source_path(const Url& url);  // Errors: kBadUrl.
+SourceLibrary& source_library(const Url& url, const ExternalAccess& access);
 
 // Asks the server about the source. It blocks, and changes nothing.
 StatusOr<Description> describe_source(const ExternalEnd& end, const ExternalAccess& access);

@@ -8,31 +8,6 @@
 #include "connectors/capture/table_review.h"
 
 namespace rs::postgres {
-namespace {
-class EmptySnapshot final : public Snapshot {
- public:
-  EmptySnapshot(Lsn lsn, std::vector<TableState> states) : lsn_(lsn), states_(std::move(states)) {}
-  StatusOr<std::optional<Lsn>> open() override { return std::optional(lsn_); }
-  StatusOr<std::vector<TableState>> lock(std::span<const TableName>) override { return states_; }
-  Status start_copy(const SourceTable&, const std::vector<std::string>&) override { return Ok(); }
-  StatusOr<std::optional<std::string_view>> next_row() override { return std::optional(std::string_view()); }
-  Status yield_locks() override { return Ok(); }
-
- private:
-  const Lsn lsn_;
-  const std::vector<TableState> states_;
-};
-}  // namespace
-
-StatusOr<std::unique_ptr<Snapshot>> snapshot_without_rows(const FollowedTables& tables, Upstream* upstream) {
-  std::vector<TableState> states;
-  for (const TableName& name : tables_to_copy(tables))
-    if (const TableState* const state = tables.state_of(name)) states.push_back(*state);
-  std::ranges::sort(states, {}, &TableState::name);
-  RS_ASSIGN_OR_RETURN(lsn, upstream->place_without_rows(states));
-  return lsn == 0 ? nullptr : std::make_unique<EmptySnapshot>(lsn, std::move(states));
-}
-
 std::vector<TableName> tables_to_copy(const FollowedTables& tables) {
   std::vector<TableName> names;
   for (size_t index = 0; index < tables.all().size(); ++index)
@@ -77,15 +52,15 @@ StatusOr<bool> TableCopier::step() {
     RS_RETURN_IF_ERROR(begin_table(index));
     return true;
   }
-  RS_ASSIGN_OR_RETURN(row, snapshot_->next_row());
-  if (!row) return false;
-  if (row->empty()) {
+  RS_ASSIGN_OR_RETURN(copied, snapshot_->next_row(&cells_));
+  if (copied == Copied::kNothing) return false;
+  if (copied == Copied::kEnd) {
     end_table(index);
     return true;
   }
   const SourceTable& table = tables_[index].table;
-  RS_RETURN_IF_ERROR(take_copied_row(table, *row, &buffer_, &cells_));
   RS_RETURN_IF_ERROR(writer_.add_copied(index, cells_));
+  if (copied == Copied::kUnorderedRow) return true;
   position_.partial = static_cast<uint32_t>(index);
   position_.last_key.resize(table.key.size());
   for (size_t part = 0; part < table.key.size(); ++part) position_.last_key[part].assign(cells_[table.key[part]].text);

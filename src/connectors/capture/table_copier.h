@@ -38,13 +38,9 @@ class TableCopier {
   Lsn lsn_ = 0;
   std::deque<size_t> waiting_;  // The indexes of its tables that have not ended.
   bool is_copying_ = false;     // The first of them.
-  std::string buffer_;
   Cells cells_;
 };
 
 // The tables that the next snapshot has to lock.
 std::vector<TableName> tables_to_copy(const FollowedTables& tables);
-// Returns a snapshot that waits for no transaction if all those tables are empty, and otherwise null. They must have
-// been reviewed since they were published.
-StatusOr<std::unique_ptr<Snapshot>> snapshot_without_rows(const FollowedTables& tables, Upstream* upstream);
 }  // namespace rs::postgres

@@ -27,6 +27,7 @@ bool has_key(const TableState& state) {
 }
 
 std::optional<Obstacle> obstacle_in_table(const SourceTable& input, const TableState& state) {
+  if (state.obstacle) return state.obstacle;
   if (!std::ranges::all_of(state.files, &TableState::File::is_logged))
     return Obstacle{"it is unlogged, or has a partition that is unlogged or foreign",
                     "change that with ALTER TABLE ... SET LOGGED"};
@@ -287,7 +288,8 @@ SourceTable whole_table(const SourceTable& input, const TableState& state) {
                     .oid = state.oid,
                     .is_partitioned = state.is_partitioned,
                     .has_types = input.has_types,
-                    .is_copied_exactly = input.is_copied_exactly};
+                    .is_copied_exactly = input.is_copied_exactly,
+                    .is_mysql = input.is_mysql};
   std::map<uint32_t, uint32_t> key;
   for (const StateColumn& column : state.columns) {
     if (!is_read(input, column)) continue;

@@ -8,10 +8,6 @@
 #include "connectors/capture/position.h"
 
 namespace rs::postgres {
-// Why a table cannot be followed, and what to do about it.
-struct Obstacle {
-  std::string why, next;
-};
 // `is_to_be_copied`: the user must also be able to read its rows.
 std::optional<Obstacle> obstacle_to(const Subscription& subscription, const SourceInput& input, const TableState& state,
                                     const PublicationState& publication, bool is_to_be_copied);

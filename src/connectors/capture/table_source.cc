@@ -160,8 +160,9 @@ class TableSource final : public Source {
       creates_feed = inputs.begin()->first == context.input;
       RS_RETURN_IF_ERROR(assign_places(context, inputs, &subscription));
     }
-    feed_ = creates_feed ? std::make_shared<Feed>(context, access.threads, &source_library(access), subscription)
-                         : std::static_pointer_cast<Feed>((*context.shared)[subscription.slot]);
+    feed_ = creates_feed
+                ? std::make_shared<Feed>(context, access.threads, &source_library(end.url, access), subscription)
+                : std::static_pointer_cast<Feed>((*context.shared)[subscription.slot]);
     if (may_share) (*context.shared)[subscription.slot] = feed_;
     return feed_ != nullptr ? Ok() : make_error(ErrorId::kStateDamaged, "could not open the inputs beside " + name_);
   }

@@ -87,7 +87,7 @@ class Database {
   virtual std::vector<std::string> take_notes() { return {}; }  // For the user.
 };
 
-class SourceLibrary;  // See source/upstream.h.
+class SourceLibrary;  // See capture/source_library.h.
 }  // namespace rs::postgres
 
 namespace rs {

@@ -27,12 +27,12 @@ struct DescribedTable {
   TableName name = {};
   std::vector<DescribedColumn> columns = {};
   std::vector<uint32_t> key = {};
-  bool is_copied_exactly = false;
+  bool is_copied_exactly = false, is_mysql = false;
 };
 template <class Fields>
 void fields_of(DescribedTable& table, Fields& f) {
   f(table.database, table.name.schema, table.name.name, table.columns, table.key);
-  f.tail(table, &DescribedTable::is_copied_exactly);
+  f.tail(table, &DescribedTable::is_copied_exactly, &DescribedTable::is_mysql);
 }
 
 SourceColumn as_the_job_sees_it(SourceColumn column) {
@@ -61,7 +61,7 @@ SourceColumn as_a_copy_has_it(const SourceColumn& column) {
 std::string table_member(const SourceTable& table, bool is_exact) {
   DescribedTable described{
       .name = {"", table.name.name}, .key = table.key, .is_copied_exactly = table.is_copied_exactly};
-  if (is_exact) described = {table.database, table.name, {}, table.key};
+  if (is_exact) described = {table.database, table.name, {}, table.key, false, table.is_mysql};
   for (const SourceColumn& column : table.columns)
     described.columns.push_back({is_exact                  ? column
                                  : table.is_copied_exactly ? as_a_copy_has_it(column)
@@ -95,6 +95,7 @@ std::optional<SourceTable> decode_description(std::string_view description) {
     return std::nullopt;
   SourceTable table{.database = described.database, .name = described.name, .key = described.key, .has_types = true};
   table.is_copied_exactly = described.is_copied_exactly;
+  table.is_mysql = described.is_mysql;
   for (DescribedColumn& each : described.columns) table.columns.push_back(std::move(each.column));
   return has_valid_columns(table) ? std::optional(std::move(table)) : std::nullopt;
 }

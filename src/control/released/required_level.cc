@@ -81,7 +81,9 @@ bool has_capture_setting_of_060(const Graph& graph) {
 
 bool has_alert_or_new_source(const Graph& graph) {
   for (size_t input = 0; input < graph.inputs(); ++input)
-    if (graph.source_of(input).connector == sample::kScheme || table::is_written(graph.source_of(input))) return true;
+    if (graph.source_of(input).connector == sample::kScheme || graph.source_of(input).connector == "mysql" ||
+        table::is_written(graph.source_of(input)))
+      return true;
   return std::ranges::any_of(graph.tasks, weighted::alert_of);
 }
 
@@ -103,7 +105,10 @@ uint32_t revision_number(const JobSpec& job, uint32_t level) {
   const auto is_new = [](const SinkSpec& sink) {
     return has_sink_setting_of_060(sink.settings) || sink.scheme == "iceberg";
   };
-  if (level >= kLevel060 || job.any_sink(is_new)) return kCurrentRevision;  // Earlier nodes would ignore them.
+  const auto is_mysql = [](const SourceSpec& source) { return source.scheme == "mysql"; };
+  const bool reads_mysql = is_mysql(job.source) || std::ranges::any_of(job.joined, is_mysql);
+  if (level >= kLevel060 || job.any_sink(is_new) || reads_mysql)
+    return kCurrentRevision;  // Earlier nodes would ignore them.
   if (level >= kTemporalLevel) return kRevision050;
   if (level >= kLevel050 || has_schema_settings(job)) return kTypesRevision;
   if (level >= kLevel040 || uses_changes(job)) return kRevision040;

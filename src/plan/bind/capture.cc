@@ -91,7 +91,7 @@ Status check_sink(const JobSpec& job, const SinkSpec& sink, bool reads_events) {
   if (!is_topic_pattern(sink)) return Ok();
   if (!reads_events && !is_table_pattern(job.source) && !has_column)
     return refuse_sink(
-        "a pattern of Kafka topics can be a sink only for a pattern of PostgreSQL tables, or with topic=",
+        "a pattern of Kafka topics can be a sink only for a pattern of a database's tables, or with topic=",
         "name one topic, or add topic=COLUMN, whose value then replaces the *");
   if (!sink.json) return refuse_sink("a pattern of topics needs rows", "write json: or avro: before it");
   return refuse_settings(sink, {"schema", "subject", "key_schema", "key_subject"}, "a pattern of topics");
@@ -99,7 +99,7 @@ Status check_sink(const JobSpec& job, const SinkSpec& sink, bool reads_events) {
 }  // namespace
 
 bool is_table_pattern(const SourceAddress& source) {
-  return source.scheme == "postgres" && source.settings.contains("changes") && !source.paths.empty() &&
+  return reads_database(source.scheme) && source.settings.contains("changes") && !source.paths.empty() &&
          source.paths[0].text.find('*') != std::string::npos;
 }
 
@@ -114,7 +114,7 @@ void name_directories_after_tables(const SourceAddress& source, std::string* pat
 
 RowsFor rows_for(const JobSpec& job) {
   const SinkSpec& sink = job.sink;
-  if (job.source.scheme != "postgres" || !is_one_line(job)) return RowsFor::kAnySink;
+  if (!reads_database(job.source.scheme) || !is_one_line(job)) return RowsFor::kAnySink;
   if (has_events(job.source)) return writes_debezium(sink) ? RowsFor::kDebezium : RowsFor::kAnySink;
   if (!has_changing_rows(job.source) || !job.stages.empty()) return RowsFor::kAnySink;
   if (!is_table_pattern(job.source)) {
@@ -136,8 +136,8 @@ Status check_capture(const JobSpec& job) {
   for (size_t input = 0; input < job.inputs(); ++input) {
     const SourceSpec& source = job.source_of(input);
     reads_events |= has_events(source);
-    if (has_events(source) && source.scheme != "postgres")
-      return make_error(ErrorId::kBadSource, "only PostgreSQL has changes=events",
+    if (has_events(source) && !reads_database(source.scheme))
+      return make_error(ErrorId::kBadSource, "only PostgreSQL and MySQL have changes=events",
                         {{"next", "remove it to read each record as a row, or use changes=upserts"}});
     RS_RETURN_IF_ERROR(check_replay(job, source));
     if (is_table_pattern(source) && !has_events(source)) RS_RETURN_IF_ERROR(check_copy_of_tables(job));

@@ -7,6 +7,7 @@
 #include "base/quote.h"
 #include "base/rules.h"
 #include "codecs/infer_types.h"
+#include "connectors/capture/planned_settings.h"
 #include "connectors/changes.h"
 #include "connectors/table_shape.h"
 #include "operators/ends/rows/check_final_types.h"
@@ -119,7 +120,7 @@ DataType planned_file_types(const JobSpec& job, const RowBuilder& rows) {
     const SourceSpec& source = job.source_of(input);
     const bool is_debezium = job.rules().has_debezium_types && source.codec == nullptr &&
                              change_format_of(source.settings) == ChangeFormat::kDebezium;
-    if ((source.scheme == "postgres" || is_debezium) && source.unbounded()) let_numbers_widen(&all);
+    if ((reads_database(source.scheme) || is_debezium) && source.unbounded()) let_numbers_widen(&all);
   }
   if (!writes_avro(job)) let_durations_widen(&all);
   // A live job cannot wait for the values that choose a scale, so it refuses those that need another.

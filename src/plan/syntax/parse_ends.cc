@@ -344,7 +344,10 @@ Status JobParser::setting(const Token& word, std::span<const Setting> known, Set
   if (found == known.end()) {
     std::string next = "options are";
     for (const Setting& each : known) next.append(" ").append(each.name).append("=").append(each.values);
-    return fail(ErrorId::kBadValue, word, "unknown option " + name, next);
+    const bool is_of_postgres = settings == &own_source().settings && own_source().scheme == "mysql" &&
+                                names_setting(word, find_source("postgres")->settings);
+    return fail(ErrorId::kBadValue, word,
+                is_of_postgres ? "MySQL has nothing like PostgreSQL's " + name + "=" : "unknown option " + name, next);
   }
   if (found->check != nullptr) RS_RETURN_IF_ERROR(at_word(word, found->check(value)));
   if (settings->emplace(name, value).second) return Ok();

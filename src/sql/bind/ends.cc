@@ -277,7 +277,7 @@ void describe_types(const JobSpec& job, const SourceAccess& access, const Rules&
     if (access.sampled_types != nullptr) keep_stored_types(&source->columns, &(*access.sampled_types)[source->job]);
     if (access.sampled_sources != nullptr) access.sampled_sources->insert(source->job);
     keep_stored_names(job, source);
-  } else if (job.source.scheme.starts_with("postgres") && rules.has_postgres_dialect) {
+  } else if (job.source.connector().gives_rows && job.source.is_external() && rules.has_postgres_dialect) {
     for (DataType& column : source->columns.children)
       if (const DataType* const mark = table->sampled_types.member(column.name)) apply_mark(*mark, &column);
   }

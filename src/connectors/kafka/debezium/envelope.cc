@@ -21,12 +21,24 @@
 namespace rs::debezium {
 namespace {
 constexpr const char* kConnectorName = "io.debezium.connector.postgresql.";
-enum EventPath : uint8_t { kOp, kOld, kNew, kAbsent, kTransaction, kPosition, kTime, kRecord, kPrefix, kContent };
+enum EventPath : uint8_t {
+  kOp,
+  kOld,
+  kNew,
+  kAbsent,
+  kTransaction,
+  kPosition,
+  kTime,
+  kRecord,
+  kPrefix,
+  kContent,
+  kNumber
+};
 
 std::vector<JsonPath> event_paths() {
   std::vector<JsonPath> paths;
-  for (const char* name :
-       {"op", "old", "new", "absent", "transaction", "position", "time", postgres::kRecordMember, "prefix", "content"})
+  for (const char* name : {"op", "old", "new", "absent", "transaction", "position", "time", postgres::kRecordMember,
+                           "prefix", "content", "number"})
     paths.push_back({{.name = name}});
   return paths;
 }
@@ -36,29 +48,39 @@ ConnectSchema struct_schema(std::string name, std::string field, bool is_optiona
   return {"struct", std::move(field), is_optional, std::move(name), version, {}, std::move(fields)};
 }
 
-ConnectSchema source_schema() {
+ConnectSchema source_schema(bool is_mysql) {
   const ConnectSchema snapshot{
       "string", "snapshot",
       true,     "io.debezium.data.Enum",
       1,        {{"allowed", "true,first,first_in_data_collection,last_in_data_collection,last,false,incremental"}}};
-  return struct_schema(absl::StrCat(kConnectorName, "Source"), "source", false,
-                       {{"string", "version", false},
-                        {"string", "connector", false},
-                        {"string", "name", false},
-                        {"int64", "ts_ms", false},
-                        snapshot,
-                        {"string", "db", false},
-                        {"string", "sequence"},
-                        {"int64", "ts_us"},
-                        {"int64", "ts_ns"},
-                        {"string", "schema", false},
-                        {"string", "table", false},
-                        {"int64", "txId"},
-                        {"int64", "lsn"},
-                        {"int64", "xmin"},
-                        {"string", "origin"},
-                        {"int64", "origin_lsn"}},
-                       1);
+  std::vector<ConnectSchema> fields = {{"string", "version", false},
+                                       {"string", "connector", false},
+                                       {"string", "name", false},
+                                       {"int64", "ts_ms", false},
+                                       snapshot,
+                                       {"string", "db", false},
+                                       {"string", "sequence"},
+                                       {"int64", "ts_us"},
+                                       {"int64", "ts_ns"}};
+  if (is_mysql) {
+    fields.insert(fields.end(), {{"string", "table"},
+                                 {"int64", "server_id", false},
+                                 {"string", "gtid"},
+                                 {"string", "file", false},
+                                 {"int64", "pos", false},
+                                 {"int32", "row", false},
+                                 {"int64", "thread"},
+                                 {"string", "query"}});
+    return struct_schema("io.debezium.connector.mysql.Source", "source", false, fields, 1);
+  }
+  fields.insert(fields.end(), {{"string", "schema", false},
+                               {"string", "table", false},
+                               {"int64", "txId"},
+                               {"int64", "lsn"},
+                               {"int64", "xmin"},
+                               {"string", "origin"},
+                               {"int64", "origin_lsn"}});
+  return struct_schema(absl::StrCat(kConnectorName, "Source"), "source", false, fields, 1);
 }
 
 ConnectSchema transaction_schema() {
@@ -110,10 +132,11 @@ class Envelopes final : public TableMessages {
       columns_.emplace_back(column, !end.codec.empty());
       rows::put_json_string(column.name, &names_.emplace_back());
     }
-    rows::put_json_string(prefix,
-                          &source_start_.assign(R"("source":{"version":"RainStorm","connector":"postgresql","name":)"));
-    rows::put_json_string(table_.database, &database_.assign(R"(,"db":)"));
-    rows::put_json_string(table_.name.schema, &table_name_.assign(R"(,"schema":)"));
+    source_start_ =
+        absl::StrCat(R"("source":{"version":"RainStorm","connector":")", table_.is_mysql ? "mysql" : "postgresql");
+    rows::put_json_string(prefix, &source_start_.append(R"(","name":)"));
+    rows::put_json_string(table_.is_mysql ? table_.name.schema : table_.database, &database_.assign(R"(,"db":)"));
+    if (!table_.is_mysql) rows::put_json_string(table_.name.schema, &table_name_.assign(R"(,"schema":)"));
     rows::put_json_string(table_.name.name, &table_name_.append(R"(,"table":)"));
   }
 
@@ -152,7 +175,7 @@ class Envelopes final : public TableMessages {
             struct_schema(name + "Envelope", "", false,
                           {struct_schema(name + "Value", "before", true, fields),
                            struct_schema(name + "Value", "after", true, fields),
-                           source_schema(),
+                           source_schema(table_.is_mysql),
                            transaction_schema(),
                            {"string", "op", false},
                            {"int64", "ts_ms"},
@@ -167,7 +190,7 @@ class Envelopes final : public TableMessages {
             struct_schema(name + "Value", "", false,
                           {{"string", "op", false},
                            {"int64", "ts_ms"},
-                           source_schema(),
+                           source_schema(false),
                            transaction_schema(),
                            struct_schema(name, "message", false, {{"string", "prefix"}, {"bytes", "content"}}, 1)},
                           1)};
@@ -231,10 +254,19 @@ class Envelopes final : public TableMessages {
   void put_source(bool is_copy) {
     absl::StrAppend(&value_, source_start_, R"(,"ts_ms":)", micros_ / 1000,
                     is_copy ? R"(,"snapshot":"true")" : R"(,"snapshot":"false")", database_);
+    if (table_.is_mysql) return put_mysql_source();
     value_.append(R"(,"sequence":"[\")").append(text_at(kPosition)).append(R"(\",\")").append(text_at(kRecord));
     absl::StrAppend(&value_, R"(\"]","ts_us":)", micros_, R"(,"ts_ns":)", micros_ * 1000, table_name_, R"(,"txId":)");
     value_.append(text_at(kTransaction)).append(R"(,"lsn":)").append(text_at(kRecord));
     value_.append(R"(,"xmin":null,"origin":null,"origin_lsn":null},"transaction":null,)");
+  }
+
+  // A job knows no file of the log, but `pos` and `row` still order the changes.
+  void put_mysql_source() {
+    absl::StrAppend(&value_, R"(,"sequence":null,"ts_us":)", micros_, R"(,"ts_ns":)", micros_ * 1000, table_name_);
+    value_.append(R"(,"server_id":0,"gtid":)").append(text_at(kRecord).starts_with('"') ? text_at(kRecord) : "null");
+    value_.append(R"(,"file":"","pos":)").append(text_at(kPosition)).append(R"(,"row":)").append(text_at(kNumber));
+    value_.append(R"(,"thread":null,"query":null},"transaction":null,)");
   }
 
   Status add_change(char op, const Row* before, const Row* after) {

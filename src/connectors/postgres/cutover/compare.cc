@@ -183,11 +183,10 @@ class ComparisonRound {
   StatusOr<bool> read_row(SqlSnapshot* snapshot, size_t width) {
     while (true) {
       RS_RETURN_IF_ERROR(yield_locks());
-      RS_ASSIGN_OR_RETURN(row, snapshot->next_row());
-      if (!row) continue;
-      if (row->empty()) return false;
-      row_.assign(*row);
-      if (!decode_copy_row(&row_, &cells_) || cells_.size() != width) return snapshot->session().unexpected_response();
+      RS_ASSIGN_OR_RETURN(copied, snapshot->next_row(&cells_));
+      if (copied == Copied::kNothing) continue;
+      if (copied == Copied::kEnd) return false;
+      if (cells_.size() != width) return snapshot->session().unexpected_response();
       return true;
     }
   }
@@ -227,7 +226,6 @@ class ComparisonRound {
   std::vector<ComparedTable> tables_;
   std::vector<RowBalance> balances_;  // One for each of them.
   uint64_t balance_bytes_ = 0;        // Of those that have been scanned.
-  std::string row_;
   Cells cells_;
   Comparison result_;
 };

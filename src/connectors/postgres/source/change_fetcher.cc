@@ -13,6 +13,7 @@
 #include "connectors/capture/fetcher.h"
 #include "connectors/capture/table_copier.h"
 #include "connectors/capture/table_review.h"
+#include "connectors/postgres/source/empty_snapshot.h"
 #include "connectors/postgres/source/server_upgrade.h"
 #include "connectors/postgres/source/slot_checks.h"
 
@@ -31,7 +32,7 @@ bool is_untranslatable(const Status& error) {
 
 class ChangeFetcher final : public Fetcher {
  public:
-  ChangeFetcher(SourceLibrary* library, Subscription subscription, ReadPosition position, size_t batch_bytes)
+  ChangeFetcher(SlotLibrary* library, Subscription subscription, ReadPosition position, size_t batch_bytes)
       : library_(*library),
         subscription_(std::move(subscription)),
         batch_bytes_(batch_bytes),
@@ -41,7 +42,7 @@ class ChangeFetcher final : public Fetcher {
         writer_(subscription_.has_events()
                     ? make_event_writer(&subscription_, &tables_, &builder_,
                                         [this](auto columns) { return upstream_->describe_types(columns); })
-                    : make_row_writer(&tables_, &builder_)),
+                    : make_row_writer(&tables_, &builder_, true)),
         copier_(&tables_, writer_.get(), &position_) {
     RS_CHECK(!subscription_.slot.empty() && batch_bytes > 0, "the tables are followed");
   }
@@ -395,7 +396,7 @@ class ChangeFetcher final : public Fetcher {
     return Ok();
   }
 
-  SourceLibrary& library_;
+  SlotLibrary& library_;
   const Subscription subscription_;
   const size_t batch_bytes_;
   ReadPosition position_;  // It includes the lines in builder_, which an outage therefore does not drop.
@@ -426,8 +427,8 @@ class ChangeFetcher final : public Fetcher {
 };
 }  // namespace
 
-std::unique_ptr<Fetcher> make_change_fetcher(SourceLibrary* library, Subscription subscription, ReadPosition position,
-                                             size_t batch_bytes) {
-  return std::make_unique<ChangeFetcher>(library, std::move(subscription), std::move(position), batch_bytes);
+std::unique_ptr<Fetcher> SlotLibrary::make_fetcher(Subscription subscription, ReadPosition position,
+                                                   size_t batch_bytes) {
+  return std::make_unique<ChangeFetcher>(this, std::move(subscription), std::move(position), batch_bytes);
 }
 }  // namespace rs::postgres

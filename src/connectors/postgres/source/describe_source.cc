@@ -7,18 +7,14 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "connectors/capture/event_lines.h"
+#include "connectors/capture/description.h"
 #include "connectors/capture/partitions.h"
-#include "connectors/capture/row_lines.h"
 #include "connectors/capture/table_review.h"
-#include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/source/sql_snapshot.h"
 #include "connectors/postgres/statements.h"
 
 namespace rs::postgres {
 namespace {
-constexpr size_t kSourceSampleBytes = 64u << 10;
-
 constexpr const char* kSourceRelation = R"(SELECT n.nspname, c.relkind FROM pg_class c
 JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = to_regclass($1) AND c.relkind IN ('r', 'p', 'v', 'm', 'f'))";
 
@@ -76,8 +72,9 @@ class Describer {
     if (table_.capture.is_pattern && table_.name.schema.empty()) table_.name.schema = names[0][1];
     if (table_.query.empty() && !table_.capture.is_pattern) RS_RETURN_IF_ERROR(find_relation());
     RS_RETURN_IF_ERROR(wanted_.slot.empty() ? take_result_columns() : take_followed_table());
-    RS_RETURN_IF_ERROR(take_sample());
     found_.table = table_;
+    const auto start = [this](const SourceTable& table) { return snapshot_.start_sample(table, found_.state); };
+    RS_RETURN_IF_ERROR(take_sample(&snapshot_, start, *wanted_.rules, &found_));
     return found_;
   }
 
@@ -109,7 +106,7 @@ class Describer {
   }
 
   Status take_followed_table() {
-    RS_RETURN_IF_ERROR(check_exceptions());
+    RS_RETURN_IF_ERROR(check_exceptions(table_));
     RS_RETURN_IF_ERROR(check_server());
     RS_ASSIGN_OR_RETURN(publication, read_named_publication());
     RS_ASSIGN_OR_RETURN(states, SourceCatalog(&sql_).read_tables(wanted_));
@@ -126,7 +123,7 @@ class Describer {
                         absl::StrCat("no ", wanted_.owns_publication() ? "" : "published ", "table in the database ",
                                      table_.database, " matches ", table_.name.text()),
                         {{"next", "write postgres://HOST/DATABASE/SCHEMA.PATTERN, or create the first table"}});
-    if (!table_.capture.is_pattern) take_columns(found_.state);
+    if (!table_.capture.is_pattern) take_columns(found_.state, &table_);
     if (table_.needs_capture_level() && !table_.has_types)
       return not_followed(table_,
                           {"a job under the rules of an older version needs a primary key, REPLICA IDENTITY FULL "
@@ -138,29 +135,6 @@ class Describer {
                         {report_of(connected).message,
                          "run ALTER ROLE with the user and REPLICATION; untested: on Cloud SQL the same, and on "
                          "Amazon RDS, grant it the role rds_replication instead"});
-  }
-
-  void take_columns(const TableState& state) {
-    const SourceTable whole = whole_table(table_, state);
-    table_.columns = whole.columns;
-    table_.oid = whole.oid;
-    table_.key = whole.key;
-    table_.is_partitioned = whole.is_partitioned;
-    for (const TableState::Column& column : state.columns)
-      if (column.is_generated && is_read(table_, column)) table_.generated_columns.push_back(column.name);
-    table_.capture.fills_values = std::ranges::any_of(
-        state.files, [](const TableState::File& file) { return file.has_large_values && file.identity != 'f'; });
-    if (table_.capture.rows_for == RowsFor::kTables && !table_.key.empty()) table_.capture.rows_for = RowsFor::kAnySink;
-  }
-
-  Status check_exceptions() const {
-    for (const std::string& exception : table_.capture.exceptions) {
-      const size_t dot = exception.find('.');
-      if (dot != std::string::npos && matches_pattern(exception.substr(0, dot), table_.name.schema))
-        return make_error(ErrorId::kBadValue, "except= expects the pattern's tables without their schema",
-                          {{"next", "write it like except=" + exception.substr(dot + 1)}});
-    }
-    return Ok();
   }
 
   Status check_children(const TableState& state, std::span<const TableState> states) const {
@@ -221,37 +195,6 @@ class Describer {
     }
     if (table_.capture.is_pattern) obstacle->next += "; or leave it out with except=" + state.name.name;
     return not_followed(subject, *obstacle);
-  }
-
-  // A query may be expensive, so it is not run.
-  Status take_sample() {
-    const SourceTable table = table_.capture.is_pattern ? whole_table(table_, found_.state) : table_;
-    if (table_.capture.is_pattern && !table_.capture.has_events) {
-      found_.sample = absl::StrCat("{\"value\":{\"", kTableMember, "\":\"\"}}\n");
-      return Ok();
-    }
-    EventLines events(table, table_.capture.rows_for, *wanted_.rules);
-    const auto line_of = [&](const Cells& row) {
-      std::string line;
-      table_.capture.has_events ? events.put({.operation = "copy", .new_row = &row}, &line)
-                                : put_row_line(table, row, &line);
-      return line;
-    };
-    const bool is_read = table.query.empty() && !table_.capture.skips_copy;
-    if (is_read) RS_RETURN_IF_ERROR(snapshot_.start_sample(table, found_.state));
-    std::string buffer;
-    Cells cells;
-    while (is_read) {
-      RS_ASSIGN_OR_RETURN(row, snapshot_.next_row());
-      if (!row) continue;
-      if (row->empty()) break;
-      RS_RETURN_IF_ERROR(take_copied_row(table, *row, &buffer, &cells));
-      const std::string line = line_of(cells);
-      if (found_.sample.size() + line.size() > kSourceSampleBytes) break;
-      found_.sample += line;
-    }
-    if (found_.sample.empty()) found_.sample = line_of(Cells(table.columns.size()));
-    return Ok();
   }
 
   Subscription wanted_;

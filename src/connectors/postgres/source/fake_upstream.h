@@ -70,7 +70,7 @@ inline std::string encode_stream_message(const StreamMessage& message) {
   return out;
 }
 
-class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
+class FakeUpstream final : public PostgresLibrary, public SlotLibrary {
  public:
   using Rows = std::map<int, int>;
   using Tables = std::array<Rows, 2>;
@@ -230,7 +230,12 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
       rows_.unsent.emplace_back();
       return server_.survive();
     }
-    StatusOr<std::optional<std::string_view>> next_row() override { return rows_.next(&server_); }
+    StatusOr<Copied> next_row(Cells* cells) override {
+      RS_ASSIGN_OR_RETURN(row, rows_.next(&server_));
+      if (!row || row->empty()) return row ? Copied::kEnd : Copied::kNothing;
+      RS_CHECK(decode_copy_row(&rows_.last, cells), "the row is well-formed");
+      return Copied::kRow;
+    }
     Status yield_locks() override { return server_.survive(); }
 
    private:

@@ -105,22 +105,25 @@ Status SqlSnapshot::copy(const SourceTable& table, const std::vector<std::string
   }
   awaits_first_row_ = true;
   copied_ = table.text();
+  width_ = table.columns.size();
   return reader_.sql.status_of(
       reader_.wire.send("COPY (" + select_rows(table, after, filter) + limit + ") TO STDOUT", {}));
 }
 
-StatusOr<std::optional<std::string_view>> SqlSnapshot::next_row() {
+StatusOr<Copied> SqlSnapshot::next_row(Cells* row) {
   // A query may take any time until its first row. TCP's keepalives notice a server that has vanished meanwhile.
   if (awaits_first_row_) {
     const std::optional<SqlResult> started = reader_.wire.await(kReceiveNs);
-    if (!started) return std::nullopt;
+    if (!started) return Copied::kNothing;
     RS_RETURN_IF_ERROR(status_of_copy(started->error));
     awaits_first_row_ = false;
   }
   const CopyData data = reader_.wire.receive_copy(kReceiveNs);
   RS_RETURN_IF_ERROR(status_of_copy(data.error));
-  if (data.has_ended) return std::optional(std::string_view());
-  return data.bytes.empty() ? std::nullopt : std::optional(data.bytes);
+  if (data.has_ended) return Copied::kEnd;
+  if (data.bytes.empty()) return Copied::kNothing;
+  if (decode_copy_row(&buffer_.assign(data.bytes), row) && row->size() == width_) return Copied::kRow;
+  return make_error(ErrorId::kServerRefused, "PostgreSQL sent a malformed row of " + copied_);
 }
 
 Status SqlSnapshot::status_of_copy(const std::optional<SqlError>& error) const {

@@ -24,7 +24,7 @@ class SqlSnapshot final : public Snapshot {
   StatusOr<std::optional<Lsn>> open() override;
   StatusOr<std::vector<TableState>> lock(std::span<const TableName> tables) override;
   Status start_copy(const SourceTable& table, const std::vector<std::string>& after) override;
-  StatusOr<std::optional<std::string_view>> next_row() override;
+  StatusOr<Copied> next_row(Cells* row) override;
   Status yield_locks() override;
 
   SqlSession& session() { return reader_.sql; }
@@ -47,5 +47,7 @@ class SqlSnapshot final : public Snapshot {
   std::string copied_;       // It names the table whose rows are being sent.
   uint32_t reader_pid_ = 0;  // It is zero until the transaction has begun.
   bool is_creating_slot_ = false, awaits_first_row_ = false, can_watch_ = true;
+  size_t width_ = 0;  // Of the rows that are being copied.
+  std::string buffer_;
 };
 }  // namespace rs::postgres

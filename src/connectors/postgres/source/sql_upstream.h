@@ -6,7 +6,7 @@
 #include "connectors/postgres/source/source_link.h"
 
 namespace rs::postgres {
-class SqlSourceLibrary final : public SourceLibrary {
+class SqlSourceLibrary final : public SlotLibrary {
  public:
   explicit SqlSourceLibrary(NewConnection connection) : connection_(std::move(connection)) {}
 

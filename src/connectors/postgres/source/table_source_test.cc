@@ -247,7 +247,7 @@ TEST(PostgresSourceTest, OneTableIsCopiedAgainWhileTheOtherIsRead) {
   server.is_partitioned = true;
   server.commit(80);
   const Subscription subscription = subscription_to(&server, {"t0", "t1"});
-  const auto fetcher = make_change_fetcher(&server, subscription, restore_position({}, subscription).value(), 100);
+  const auto fetcher = server.make_fetcher(subscription, restore_position({}, subscription).value(), 100);
   for (int call = 0; call < 50; ++call) ASSERT_TRUE(fetcher->fetch({}).ok());
   server.exchange_partition();
   bool has_read_meanwhile = false;
@@ -288,7 +288,7 @@ TEST(PostgresSourceTest, AnEmptyTableIsClearedWithoutASnapshot) {
   server.is_partitioned = true;
   server.commit(80);
   const Subscription subscription = subscription_to(&server, {"t0"});
-  const auto fetcher = make_change_fetcher(&server, subscription, restore_position({}, subscription).value(), 100);
+  const auto fetcher = server.make_fetcher(subscription, restore_position({}, subscription).value(), 100);
   for (int call = 0; call < 50; ++call) ASSERT_TRUE(fetcher->fetch({}).ok());
   while (!server.states.back()[0].empty()) server.exchange_partition();
   std::string lines;
@@ -307,7 +307,7 @@ TEST(PostgresSourceTest, APositionWithoutAHistorySurvivesASlotThatFallsBack) {
   ReadPosition position = restore_position({&released, 1}, subscription).value();
   for (const Lsn confirmed : {server.log_end(), Lsn{10}}) {
     server.confirmed = confirmed;
-    const std::unique_ptr<Fetcher> fetcher = make_change_fetcher(&server, subscription, position, 200);
+    const std::unique_ptr<Fetcher> fetcher = server.make_fetcher(subscription, position, 200);
     for (int call = 0; call < 20; ++call) {
       const StatusOr<Fetched> fetched = fetcher->fetch({});
       ASSERT_TRUE(fetched.ok()) << fetched.status();
@@ -324,7 +324,7 @@ TEST(PostgresSourceTest, AnEarlierReleaseContinuesOnlyFromAPositionThatItUnderst
   server.is_partitioned = true;
   server.commit(80);
   const Subscription subscription = subscription_to(&server, {"t0", "t1"});
-  const auto fetcher = make_change_fetcher(&server, subscription, restore_position({}, subscription).value(), 100);
+  const auto fetcher = server.make_fetcher(subscription, restore_position({}, subscription).value(), 100);
   std::set<uint32_t> seen;
   for (int call = 0; call < 100; ++call) {
     if (call == 50) server.commit(3);

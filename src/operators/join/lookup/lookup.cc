@@ -123,7 +123,8 @@ StatusOr<LookupWords> parse_lookup_words(VerbWords argv) {
     argv = argv.first(argv.size() - 1);
   }
   const auto names_table = [&](const char* prefix) { return argv.size() > 1 && argv[1].starts_with(prefix); };
-  if (std::ranges::none_of(std::array{"csv:", "json:", "parquet:", "avro:", "postgres:", "postgresql:"}, names_table))
+  if (std::ranges::none_of(std::array{"csv:", "json:", "parquet:", "avro:", "postgres:", "postgresql:", "mysql:"},
+                           names_table))
     return wrong_lookup("expected a table: csv:PATH, json:PATH or postgres://HOST/TABLE");
   const auto on = std::ranges::find(argv, "on");
   const auto count = [&](const char* option) {
