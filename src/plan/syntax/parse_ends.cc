@@ -321,6 +321,10 @@ Status JobParser::source(TokenSpan element, std::string_view scheme) {
   for (const Token& word : element) {
     if (connector->location == Location::kExternal && sets_secret(word)) return at_word(word, password_in_job());
     if (is_assignment(word) && (!connector->settings.empty() || names_setting(word, change_settings(false)))) {
+      if (connector->scheme == "mysql" && !names_setting(word, connector->settings) &&
+          names_setting(word, find_source("postgres")->settings))
+        return fail(ErrorId::kBadValue, word,
+                    "MySQL has nothing like PostgreSQL's " + word.text.substr(0, word.text.find('=') + 1), "remove it");
       RS_RETURN_IF_ERROR(setting(word, all_settings(*connector), &own_source().settings));
       continue;
     }
@@ -344,10 +348,7 @@ Status JobParser::setting(const Token& word, std::span<const Setting> known, Set
   if (found == known.end()) {
     std::string next = "options are";
     for (const Setting& each : known) next.append(" ").append(each.name).append("=").append(each.values);
-    const bool is_of_postgres = settings == &own_source().settings && own_source().scheme == "mysql" &&
-                                names_setting(word, find_source("postgres")->settings);
-    return fail(ErrorId::kBadValue, word,
-                is_of_postgres ? "MySQL has nothing like PostgreSQL's " + name + "=" : "unknown option " + name, next);
+    return fail(ErrorId::kBadValue, word, "unknown option " + name, next);
   }
   if (found->check != nullptr) RS_RETURN_IF_ERROR(at_word(word, found->check(value)));
   if (settings->emplace(name, value).second) return Ok();
