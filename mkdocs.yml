@@ -79,6 +79,7 @@ nav:
       - connectors/schemas.md
       - connectors/postgres.md
       - connectors/postgres-source.md
+      - connectors/mysql.md
       - connectors/s3.md
       - connectors/iceberg.md
       - connectors/https.md

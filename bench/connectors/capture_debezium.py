@@ -64,7 +64,8 @@ class Contest:
     def start(self, prefix: str, heap_mb: int | None) -> Any:
         if heap_mb is not None:
             java = [f"-Xmx{heap_mb}m", "-XX:+UseParallelGC", "-XX:+ExitOnOutOfMemoryError"]
-            return debezium_peer.debezium(self.postgres, self.kafka, PEER_SETTINGS | {"topic.prefix": prefix}, java)
+            settings = debezium_peer.postgres_settings(self.postgres) | PEER_SETTINGS | {"topic.prefix": prefix}
+            return debezium_peer.debezium(self.kafka, settings, java)
         job = f"{self.postgres.url('orders')} changes=events > json:{self.kafka.url(prefix + '.public.orders')} format=debezium"
         return capture_table.rainstorm(self.options, job, self.postgres.environment())
 

@@ -28,7 +28,7 @@ On a cluster, each node reads its own file (the setting `connections`).
     sslmode: verify-full             # sslrootcert, sslcert, sslkey, passfile
   shop:
     type: mysql
-    host: [m1.example.com, m2.example.com]   # the first that responds
+    host: [m1.example.com, m2.example.com]   # the most advanced is used
     user: app                        # also port, database, password,
     sslmode: verify-ca               # sslrootcert, sslcert, sslkey
   logs:

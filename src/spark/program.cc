@@ -61,7 +61,7 @@ class ProgramWriter {
     RS_ASSIGN_OR_RETURN(plan, plan_job(planned, {}, {.state = batches, .plans_partitions = false}));
     if (uses_changes(job_) || std::ranges::any_of(plan.segments, weighted::has_weighted_verb))
       return make_error(ErrorId::kNotInSpark,
-                        "Spark cannot run a job whose rows can be deleted, or that reads PostgreSQL or MySQL",
+                        "Spark cannot run a job whose rows can be deleted, or that reads PostgreSQL",
                         {{"next", "omit --engine spark"}});
     if (job_.sink.partitions == kSinglePartition) {  // The stages need not compute its partition.
       job_.sink.partitions.clear();
@@ -134,7 +134,8 @@ Status check_end(const std::string& scheme, const Settings& settings, const Code
   if (scheme == "postgres")
     return not_in_spark("postgres:", "Spark's JDBC sink cannot write each row exactly once",
                         "write to Parquet or CSV, and load that with the embedded engine");
-  if (scheme == "iceberg") return not_in_spark("iceberg:", "it has no translation", "use the embedded engine");
+  if (scheme == "iceberg" || scheme == "mysql")
+    return not_in_spark(scheme + ":", "it has no translation", "use the embedded engine");
   if (scheme.starts_with("http"))
     return not_in_spark(scheme + ":", "Spark has no such sink", "use the embedded engine");
   if (scheme.ends_with("hydfs") || scheme == "stream")

@@ -23,6 +23,6 @@ def given_or_new_seed() -> int:
 def isolate() -> None:
     """Replaces the developer's own servers and credentials, so that a test that names no server reaches none."""
     for name in list(os.environ):
-        if name.startswith(("AWS_", "PG")):
+        if name.startswith(("AWS_", "PG", "MYSQL_")):
             del os.environ[name]
     os.environ.update(NO_CLOUD)

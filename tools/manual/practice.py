@@ -23,6 +23,7 @@ from harness.environment import isolate
 from harness.paths import BINARY, ROOT
 from harness.servers.iceberg_server import IcebergServer
 from harness.servers.kafka_server import KafkaServer
+from harness.servers.mysql_server import MysqlServer
 from harness.servers.postgres_server import DATABASE, PASSWORD, USER, PostgresServer
 from harness.servers.registry_server import MockRegistry
 from harness.servers.s3_server import S3Server
@@ -30,7 +31,7 @@ from harness.servers.servers import Unavailable, run_or_skip
 from harness.servers.shared_servers import shared
 from harness.servers.spark_installation import configure, install_pyspark
 
-SERVERS = ("kafka", "postgres", "s3", "iceberg", "webhook", "spark")
+SERVERS = ("kafka", "postgres", "mysql", "s3", "iceberg", "webhook", "spark")
 
 
 @contextlib.contextmanager
@@ -63,6 +64,11 @@ def start_servers(names: list[str], work: Path, owner: contextlib.ExitStack) -> 
         os.environ.update(postgres.environment(), PSQL_PAGER="cat")
         connections["shop"] = {"type": "postgres", "host": "127.0.0.1", "port": postgres.port, "database": DATABASE,
                                "user": USER, "password": PASSWORD}
+    if "mysql" in names:
+        mysql = owner.enter_context(MysqlServer())
+        (work.parent / "bin/mysql").write_text(mysql.client_script())
+        (work.parent / "bin/mysql").chmod(0o755)
+        connections["store"] = mysql.connection()
     if {"s3", "iceberg"} & set(names):
         s3 = owner.enter_context(shared(S3Server))
         s3.create_bucket("logs")

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Runs Debezium's connector for PostgreSQL. mvn package puts the classes and their libraries into the folder `out`. -->
+<!-- Runs Debezium's connectors for PostgreSQL and MySQL. mvn package puts the classes and their libraries into the folder `out`. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>rainstorm</groupId>
@@ -26,6 +26,11 @@
     <dependency>
       <groupId>io.debezium</groupId>
       <artifactId>debezium-connector-postgres</artifactId>
+      <version>${debezium.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.debezium</groupId>
+      <artifactId>debezium-connector-mysql</artifactId>
       <version>${debezium.version}</version>
     </dependency>
   </dependencies>

@@ -21,6 +21,8 @@ using TableStage = postgres::FollowedTable::Stage;
 constexpr size_t kMostEntriesAtOnce = 100'000;  // Transactions in other tables do not fill a batch.
 constexpr size_t kMostPreparedTransactions = 100'000;
 
+constexpr const char* kStillCommitting = "MySQL has logged a transaction, but has not yet committed it";
+
 Status complete_types(std::span<SourceColumn>) { return Ok(); }  // The log describes them fully.
 
 class LogFetcher final : public postgres::Fetcher {
@@ -128,19 +130,24 @@ class LogFetcher final : public postgres::Fetcher {
                           "binlog_expire_logs_seconds must exceed the longest time for which a job is stopped");
     RS_ASSIGN_OR_RETURN(has_all, upstream_->await_executed(progress_.begun()));
     if (has_all) return Ok();
-    const std::string lacking =
-        "lacks transactions that the job has read: " + progress_.begun().without(log_.executed).text();
-    if (log_.is_read_only && !(subscription_.skips_missing && !has_caught_up_))
+    RS_RETURN_IF_ERROR(look_at_log());
+    const GtidSet missing = progress_.begun().without(log_.executed).without(log_.committing);
+    if (missing.empty()) return make_error(ErrorId::kServerAway, kStillCommitting);
+    const std::string lacking = "lacks transactions that the job has read: " + missing.text();
+    if (log_.is_read_only)
       return make_error(ErrorId::kServerAway,
-                        "the replica of MySQL " + lacking + "; if they are lost, resume the job with --skip-missing");
+                        "the read-only server " + lacking + "; the job waits until it has them, or is promoted");
     return lose_changes("the server " + lacking,
                         "a failover, a restore, or a crash without sync_binlog=1 can lose transactions");
   }
 
   // The option stays with a job, but only a loss that the job finds before it has caught up is one that the user has
-  // accepted. No batch has the forgotten position, so after a crash the job finds the same cause again.
+  // accepted.
+  bool accepts_loss() const { return subscription_.skips_missing && !has_caught_up_; }
+
+  // No batch has the forgotten position, so after a crash the job finds the same cause again.
   Status lose_changes(const std::string& how, const std::string& note) {
-    if (subscription_.skips_missing && !has_caught_up_) {
+    if (accepts_loss()) {
       for (size_t index = 0; index < tables_.all().size(); ++index)
         if (tables_[index].stage != TableStage::kLeftOut) tables_.copy_again(index, "");
       progress_.forget();
@@ -175,9 +182,7 @@ class LogFetcher final : public postgres::Fetcher {
   // The server sends a transaction before it makes it visible.
   Status await_visible() {
     RS_ASSIGN_OR_RETURN(is_visible, upstream_->await_executed(progress_.begun()));
-    return is_visible
-               ? Ok()
-               : make_error(ErrorId::kServerAway, "MySQL has logged a transaction, but has not yet committed it");
+    return is_visible ? Ok() : make_error(ErrorId::kServerAway, kStillCommitting);
   }
 
   // A snapshot keeps others from altering its tables, so it begins only when the stream has caught up.
@@ -275,11 +280,10 @@ class LogFetcher final : public postgres::Fetcher {
   }
 
   Status take_change(const Relation& relation, const postgres::StreamMessage& change) {
-    if (is_xa_ && (opening_ || needs_changes_of(relation.oid)))
-      return lose_changes(
-          "table " + relation.name.text() + " was changed in an XA transaction",
-          "the log has such changes before it is known whether they are committed, so the job cannot follow them");
-    if (is_xa_) prepared_.erase(xid_);
+    if (is_xa_) {
+      prepared_.erase(xid_);
+      return take_unreadable(&relation, "was changed in an XA transaction");
+    }
     if (opening_ && opening_->may_lack && !opening_->snapshot->add_change(relation, change)) opening_.reset();
     if (!needs_changes_of(relation.oid)) return Ok();
     note_events_of(relation.oid);
@@ -295,14 +299,18 @@ class LogFetcher final : public postgres::Fetcher {
 
   // A copy makes up for any change of a row, but not for an event. Without a relation, it may concern any table.
   Status take_unreadable(const Relation* relation, const std::string& fault) {
+    const bool stops = (subscription_.has_events() || is_xa_) && !accepts_loss();
+    const char* const note =
+        is_xa_ ? "the log has such changes before it is known whether they are committed, so the job cannot follow them"
+               : "a session keeps the settings that the server had when it connected, and may set its own";
     opening_.reset();
-    if (relation != nullptr && tables_.with_oid(relation->oid).empty() && subscription_.has_events())
-      return lose_changes("table " + relation->name.text() + " " + fault, kSessionNote);
+    if (stops && relation != nullptr && needs_changes_of(relation->oid))
+      return lose_changes("table " + relation->name.text() + " " + fault, note);
     for (size_t index = 0; index < tables_.all().size(); ++index) {
       const SourceTable& table = tables_[index].table;
       if (table.oid == 0 || (relation != nullptr && table.oid != relation->oid) || !needs_changes_of(table.oid))
         continue;
-      if (subscription_.has_events()) return lose_changes(table.text() + " " + fault, kSessionNote);
+      if (stops) return lose_changes(table.text() + " " + fault, note);
       tables_.copy_again(index, fault);
     }
     return Ok();
@@ -331,13 +339,9 @@ class LogFetcher final : public postgres::Fetcher {
     opening_.reset();
     for (size_t index = 0; index < tables_.all().size(); ++index)
       if (tables_[index].stage != TableStage::kLeftOut)
-        tables_.copy_after_upkeep(
-            index, "may have been changed by an XA transaction that was prepared before the job started");
+        tables_.copy_after_upkeep(index, "may have been changed by an XA transaction");
     return Ok();
   }
-
-  static constexpr const char* kSessionNote =
-      "a session keeps the settings that the server had when it connected, and may set its own";
 
   LogLibrary& library_;
   const Subscription subscription_;

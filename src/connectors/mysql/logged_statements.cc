@@ -77,8 +77,9 @@ Status apply_statement(const Statement& statement, const postgres::ChangePlace& 
         (*tables)[index].stage == FollowedTable::Stage::kLeftOut)
       continue;
     if (statement.kind == kCreate) begin_empty_table(index, place.commit, tables, writer);
-    if (statement.kind == kReplace)
-      tables->copy_again(index, "was replaced, or altered in a way that may have changed any row");
+    if (statement.kind == kReplace) tables->copy_again(index, "was replaced, or has had a foreign key that cascades");
+    if (statement.kind == kRewrite)
+      tables->copy_after_upkeep(index, "was altered in a way that may have changed any row");
     for (const std::string& column : statement.columns)
       if (statement.kind == kAlter) apply_altered_column(column, index, tables);
   }

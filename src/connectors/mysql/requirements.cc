@@ -118,8 +118,10 @@ StatusOr<std::optional<postgres::Obstacle>> missing_settings(Session* session) {
   return found.obstacle();
 }
 
-// The end of the log is read last, so it includes all transactions that have been executed.
+// A transaction moves from the first of these sets to the second. The end of the log is read last, so it includes both.
 StatusOr<LogState> read_log_state(Session* session) {
+  RS_ASSIGN_OR_RETURN(owned,
+                      session->query_row("SELECT regexp_replace(@@global.gtid_owned, '(ANONYMOUS)?#[0-9]+', '')", 1));
   RS_ASSIGN_OR_RETURN(row,
                       session->query_row("SELECT @@global.gtid_purged, @@global.gtid_executed, @@global.read_only, "
                                          "@@lower_case_table_names, floor(unix_timestamp(now(6)) * 1000000)",
@@ -132,6 +134,7 @@ StatusOr<LogState> read_log_state(Session* session) {
                  .folds_names = row[3] != "0"};
   if (!purged || !executed || !absl::SimpleAtoi(end[1], &state.end.offset) || !absl::SimpleAtoi(row[4], &state.micros))
     return session->unexpected_response();
+  state.committing = GtidSet::parse(owned[0]).value_or(GtidSet());
   state.purged = *purged;
   state.executed = *executed;
   return state;

@@ -8,6 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
+#include "connectors/external/backoff.h"
+#include "connectors/mysql/log/gtid_set.h"
 #include "connectors/mysql/packet.h"
 
 namespace rs::mysql {
@@ -89,8 +91,35 @@ StatusOr<std::unique_ptr<Session>> Session::open(const Subscription& subscriptio
   RS_ASSIGN_OR_RETURN(connection, subscription.connections->find(subscription.url));
   const std::string& database = subscription.inputs.at(0).table.database;
   if (!database.empty()) connection.settings["database"] = database;
+  const std::vector<std::string> hosts =
+      absl::StrSplit(connection.get("host"), absl::ByAnyChar(", "), absl::SkipEmpty());
+  if (hosts.size() <= 1) return open_host(connection, dial);
+  StatusOr<std::unique_ptr<Session>> best;
+  uint64_t most = 0;
+  for (const std::string& host : hosts) {
+    connection.settings["host"] = host;
+    StatusOr<std::unique_ptr<Session>> session = open_host(connection, dial);
+    const StatusOr<Row> row =
+        session.ok() ? (*session)->query_row("SELECT @@global.gtid_executed, @@global.read_only", 2) : session.status();
+    const uint64_t rank =
+        row.ok() ? 2 * GtidSet::parse((*row)[0]).value_or(GtidSet()).size() + ((*row)[1] == "0" ? 2 : 1) : 0;
+    if (rank > most) best = std::move(session);
+    if (!row.ok() && most == 0 && !is_outage(best.status())) best = row.status();
+    most = std::max(most, rank);
+  }
+  return best;
+}
+
+// One address may stand for several servers.
+StatusOr<std::unique_ptr<Session>> Session::open_another(const Dial& dial) const {
+  StatusOr<std::unique_ptr<Session>> other = open_host(connection_, dial);
+  if (!other.ok() || (*other)->server_uuid_ == server_uuid_) return other;
+  return make_error(ErrorId::kServerAway, "the job's connections have reached different servers of MySQL");
+}
+
+StatusOr<std::unique_ptr<Session>> Session::open_host(const Connection& connection, const Dial& dial) {
   RS_ASSIGN_OR_RETURN(wire, dial(connection));
-  auto session = std::make_unique<Session>(std::move(wire));
+  auto session = std::make_unique<Session>(connection, std::move(wire));
   RS_ASSIGN_OR_RETURN(version, session->query_row("SELECT @@version LIMIT 1", 1));
   RS_RETURN_IF_ERROR(check_version(version[0], session->wire_->address()));
   RS_RETURN_IF_ERROR(session->run(kSessionSettings));

@@ -25,7 +25,8 @@ class Wire {
   virtual int64_t silence_ms() const = 0;  // How long the calls have waited since the last bytes were sent or received.
   virtual const std::string& address() const = 0;
 };
-using Dial = std::function<StatusOr<std::unique_ptr<Wire>>(const Connection&)>;  // Any thread may call it.
+using Dial =
+    std::function<StatusOr<std::unique_ptr<Wire>>(const Connection&)>;  // It takes one host. Any thread may call it.
 
 constexpr int64_t kSliceMs = 500;  // See Copied::kNothing.
 
@@ -38,9 +39,12 @@ class Session {
  public:
   using Row = std::vector<std::string>;  // Null is an empty text.
 
-  // It applies the settings that spell_printed() expects.
+  // Of several hosts, it takes the one that has the most transactions, since a former primary may have come back. It
+  // applies the settings that spell_printed() expects.
   static StatusOr<std::unique_ptr<Session>> open(const Subscription& subscription, const Dial& dial);
-  explicit Session(std::unique_ptr<Wire> wire) : wire_(std::move(wire)) {}
+  StatusOr<std::unique_ptr<Session>> open_another(const Dial& dial) const;  // To the same server.
+  Session(Connection connection, std::unique_ptr<Wire> wire)
+      : connection_(std::move(connection)), wire_(std::move(wire)) {}
 
   StatusOr<std::vector<Row>> query(const std::string& sql, size_t width);  // For short results.
   StatusOr<Row> query_row(const std::string& sql, size_t width);
@@ -60,6 +64,9 @@ class Session {
   enum class Awaited : uint8_t { kCount, kColumn, kRow };
   bool take_column(std::string_view packet);
 
+  static StatusOr<std::unique_ptr<Session>> open_host(const Connection& connection, const Dial& dial);
+
+  const Connection connection_;
   const std::unique_ptr<Wire> wire_;
   std::string server_uuid_;
   Awaited awaited_ = Awaited::kCount;

@@ -57,10 +57,8 @@ class SqlUpstream final : public Upstream {
   }
 
   Status start_stream(const GtidSet& skipped, uint64_t generation) override {
-    RS_ASSIGN_OR_RETURN(session, Session::open(subscription_, dial_));
+    RS_ASSIGN_OR_RETURN(session, control_->open_another(dial_));
     stream_ = std::move(session);
-    if (stream_->server_uuid() != control_->server_uuid())
-      return make_error(ErrorId::kServerAway, "the job's connections have reached different servers of MySQL");
     RS_ASSIGN_OR_RETURN(charsets, read_charsets(stream_.get()));
     decoder_.emplace(
         std::move(charsets), [this](const TableName& table) { return follows_table(subscription_, table); },

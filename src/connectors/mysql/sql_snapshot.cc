@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
@@ -41,12 +42,11 @@ SqlSnapshot::SqlSnapshot(Subscription subscription, Dial dial, Session* watcher)
 
 StatusOr<std::optional<postgres::Lsn>> SqlSnapshot::open() {
   RS_CHECK(reader_ == nullptr, "a snapshot is opened once");
-  RS_ASSIGN_OR_RETURN(session, Session::open(subscription_, dial_));
+  RS_ASSIGN_OR_RETURN(session,
+                      watcher_ != nullptr ? watcher_->open_another(dial_) : Session::open(subscription_, dial_));
   reader_ = std::move(session);
-  if (watcher_ != nullptr && watcher_->server_uuid() != reader_->server_uuid())
-    return make_error(ErrorId::kServerAway, "the job's connections have reached different servers of MySQL");
   RS_ASSIGN_OR_RETURN(id, reader_->query_row("SELECT CONNECTION_ID()", 1));
-  reader_id_ = text_literal(id[0]);
+  if (!absl::SimpleAtoi(id[0], &reader_id_)) return reader_->unexpected_response();
   RS_RETURN_IF_ERROR(reader_->run("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY"));
   return std::optional<postgres::Lsn>(0);
 }
@@ -98,7 +98,7 @@ StatusOr<Copied> SqlSnapshot::next_row(Cells* row) {
 // does without this if it may not look.
 Status SqlSnapshot::yield_locks() {
   if (can_watch_ && watcher_ == nullptr) {
-    own_watcher_ = Session::open(subscription_, dial_).value_or(nullptr);
+    own_watcher_ = reader_->open_another(dial_).value_or(nullptr);
     watcher_ = own_watcher_.get();
   }
   if (!can_watch_ || watcher_ == nullptr) return Ok();

@@ -29,7 +29,7 @@ class SqlSnapshot final : public postgres::Snapshot {
   Session* watcher_;
   bool can_watch_ = true;
   std::unique_ptr<Session> reader_, own_watcher_;
-  std::string reader_id_;
+  uint64_t reader_id_ = 0;  // Of its connection.
   std::vector<postgres::TableState> locked_;
   std::vector<SourceColumn> columns_;  // Of the rows that are being copied.
   bool is_ordered_ = false;

@@ -18,7 +18,8 @@ using postgres::TableState;
 // A server logs a transaction and sends it, then makes it visible, and then adds it to `executed`.
 struct LogState {
   GtidSet executed = {};
-  GtidSet purged = {};  // Those that the log no longer has.
+  GtidSet committing = {};  // Those that it has begun to commit.
+  GtidSet purged = {};      // Those that the log no longer has.
   LogPlace end = {};
   std::string server_uuid = {};
   uint64_t micros = 0;  // The server's clock, since 1970.

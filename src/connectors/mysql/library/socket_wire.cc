@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "base/error.h"
 #include "connectors/external/external.h"
 #include "connectors/mysql/packet.h"
@@ -25,6 +24,7 @@
 namespace rs::mysql {
 namespace {
 constexpr size_t kPacketHeaderBytes = 4, kFullPacketBytes = 0xffffff, kNonceBytes = 20;
+constexpr size_t kMostLoginBytes = 64u << 10, kMostPacketBytes = size_t{5} << 28;  // The server sends at most 1 GiB.
 constexpr int64_t kLoginMs = kServerPatienceNs / kMillisecond;
 constexpr uint32_t kWithDatabase = 1 << 3, kWithTls = 1 << 11;
 // Long passwords, protocol 4.1, transactions, its login, plugins with long data, and no packet after the columns.
@@ -88,6 +88,7 @@ StatusOr<std::unique_ptr<io::Tls>> new_tls(const Connection& connection, const s
     if (!file.ok()) return bad_mysql_setting(absl::StrCat(name, ": ", file.status().message()));
     *text = file->text;
   }
+  if (pem.certificate.empty() != pem.key.empty()) return bad_mysql_setting("sslcert and sslkey must be given together");
   if (mode == "verify-ca" && pem.authorities.empty()) return bad_mysql_setting("sslmode: verify-ca needs sslrootcert");
   const StatusOr<std::shared_ptr<const io::TlsTrust>> trust = io::TlsTrust::parse(pem);
   if (!trust.ok()) return bad_mysql_setting(absl::StrCat("sslrootcert, sslcert or sslkey: ", trust.status().message()));
@@ -114,6 +115,8 @@ class SocketWire final : public Wire {
     while (true) {
       if (const std::optional<std::string_view> packet = take_packet()) return packet;
       if (io::is_call_abandoned()) return lost();
+      if (joined_.size() + received_.size() - taken_ > (is_logged_in_ ? kMostPacketBytes : kMostLoginBytes))
+        return not_mysql();
       received_.erase(0, std::exchange(taken_, 0));
       const Status status = socket_.receive(&received_, wait_ms);
       silence_ms_ = status.ok() ? 0 : silence_ms_ + wait_ms;
@@ -216,7 +219,8 @@ class SocketWire final : public Wire {
 
   // Until the server has cached the password, it wants to see it: over TLS, or else encrypted with its public key.
   Status answer_challenges(const std::string& password) {
-    constexpr std::string_view kIsCached = "\1\3", kWantsPassword = "\1\4", kRequestOfKey = "\2";
+    constexpr std::string_view kWantsPassword = "\1\4", kRequestOfKey = "\2";
+    bool awaits_key = false;
     for (int round = 0; round < 5; ++round) {
       RS_ASSIGN_OR_RETURN(packet, await_login_packet());
       is_logged_in_ = packet.starts_with('\0');
@@ -230,8 +234,9 @@ class SocketWire final : public Wire {
         nonce_ = packet.substr(plugin.size() + 2, kNonceBytes);
         RS_RETURN_IF_ERROR(send(proof_of_password(plugin, password, nonce_)));
       } else if (packet == kWantsPassword) {
-        RS_RETURN_IF_ERROR(send(socket_.tls() != nullptr ? password + '\0' : std::string(kRequestOfKey)));
-      } else if (packet != kIsCached && !packet.empty()) {
+        awaits_key = socket_.tls() == nullptr;
+        RS_RETURN_IF_ERROR(send(awaits_key ? std::string(kRequestOfKey) : password + '\0'));
+      } else if (awaits_key && !packet.empty()) {
         RS_RETURN_IF_ERROR(send(encrypted_with(packet.substr(1), masked_with(password + '\0', nonce_))));
       }
     }
@@ -248,7 +253,8 @@ class SocketWire final : public Wire {
   bool is_continued_ = false, is_logged_in_ = false;
 };
 
-StatusOr<std::unique_ptr<Wire>> dial_host(const Connection& connection, const std::string& host) {
+StatusOr<std::unique_ptr<Wire>> dial_server(const Connection& connection) {
+  const std::string host = connection.get("host");
   const bool has_port = host.contains(':') && !host.ends_with(']');
   const StatusOr<io::Endpoint> server =
       io::parse_server_address(has_port ? host : host + ":" + connection.get("port", "3306"));
@@ -268,22 +274,10 @@ StatusOr<std::unique_ptr<Wire>> dial_host(const Connection& connection, const st
   return make_error(ErrorId::kServerAway, absl::StrCat("could not connect to MySQL at ", server->text(),
                                                        addresses.ok() ? "" : absl::StrCat(": ", failure.message())));
 }
-
-// It takes the first host that responds.
-StatusOr<std::unique_ptr<Wire>> dial_any_host(const Connection& connection) {
-  const std::vector<std::string> hosts =
-      absl::StrSplit(connection.get("host"), absl::ByAnyChar(", "), absl::SkipEmpty());
-  StatusOr<std::unique_ptr<Wire>> wire = bad_mysql_setting("the connection to MySQL has no host");
-  for (const std::string& host : hosts) {
-    wire = dial_host(connection, host);
-    if (error_id(wire.status()) != ErrorId::kServerAway) break;
-  }
-  return wire;
-}
 }  // namespace
 }  // namespace rs::mysql
 
 rs::postgres::SourceLibrary* rs::linked_mysql() {
-  static auto* const library = new mysql::SqlLibrary(mysql::dial_any_host);
+  static auto* const library = new mysql::SqlLibrary(mysql::dial_server);
   return library;
 }

@@ -82,7 +82,7 @@ bool put_opaque(ByteReader* in, std::string* out) {
     absl::StrAppend(out, "base64:type", static_cast<int>(field), ":");
     const std::string text = absl::Base64Escape({bytes.data(), bytes.size()});
     for (size_t at = 0; at < text.size(); at += kBase64LineBytes)
-      out->append(at > 0 ? "\n" : "").append(text, at, kBase64LineBytes);
+      out->append(at > 0 ? "\\n" : "").append(text, at, kBase64LineBytes);
   }
   out->push_back('"');
   return value.ok();

@@ -207,6 +207,9 @@ bool LogDecoder::take_query(ByteReader* in) {
   has_commit_ = !is_in_block_ || statement.kind == kCommit || text == "ROLLBACK";
   if (!in->ok() || statement.kind == kBegin || statement.kind == kCommit || statement.kind == kHarmless)
     return in->ok();
+  if (statement.kind == kRollback)
+    return !has_wanted_rows_ ||
+           report_unreadable(nullptr, "may have had changes that were logged and then rolled back");
   if (!is_legible)
     return report_unreadable(nullptr, "may have been altered in a character set that the job cannot read");
   return statement.kind == kUnknown ? report_unreadable(nullptr, kLoggedAsStatement) : report(EntryKind::kStatement);
@@ -238,6 +241,7 @@ bool LogDecoder::take_rows(uint8_t type, ByteReader* in) {
   const auto known = maps_.find(id);
   if (known == maps_.end() || !known->second.map) return known != maps_.end() || id == (uint64_t{1} << 48) - 1;
   const TableMap& map = *known->second.map;
+  has_wanted_rows_ = true;
   if (!map.fault.empty()) return report_unreadable(&map.relation, map.fault);
   if (type == kPartialUpdateEvent)
     return report_unreadable(&map.relation, "was changed with binlog_row_value_options=PARTIAL_JSON");
@@ -287,7 +291,7 @@ StatusOr<const LogEntry*> LogDecoder::next() {
   }
   if (std::exchange(has_entry_, false)) return &entry_;
   if (!std::exchange(has_commit_, false)) return nullptr;
-  is_in_transaction_ = is_in_block_ = false;
+  is_in_transaction_ = is_in_block_ = has_wanted_rows_ = false;
   entry_.kind = EntryKind::kCommit;
   return &entry_;
 }

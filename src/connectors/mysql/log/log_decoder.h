@@ -73,7 +73,8 @@ class LogDecoder {
   uint64_t generation_;
   bool has_checksums_ = true;  // The session asks for one in the events before the first description of a file.
   bool is_in_transaction_ = false;
-  bool is_in_block_ = false;  // The transaction has more than one statement.
+  bool is_in_block_ = false;      // The transaction has more than one statement.
+  bool has_wanted_rows_ = false;  // So far in the transaction.
   std::map<uint64_t, KnownMap> maps_;
 
   LogEntry entry_;

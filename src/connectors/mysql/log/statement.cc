@@ -86,6 +86,14 @@ class StatementParser {
     return std::ranges::any_of(rest_,
                                [&](const SqlToken& token) { return std::ranges::contains(words, token.keyword); });
   }
+  // The log lacks what such a key does, even if the catalog no longer has the key when the job looks.
+  bool has_cascade() const {
+    const auto is_action = [](const SqlToken& event, const SqlToken& action) {
+      return (event.keyword == "delete" || event.keyword == "update") &&
+             (action.keyword == "cascade" || action.keyword == "set");
+    };
+    return std::ranges::adjacent_find(rest_, is_action) != rest_.end();
+  }
   std::string take_name() {
     const std::string name = rest_.empty() ? "" : rest_[0].text;
     rest_ = rest_.subspan(rest_.empty() ? 0 : 1);
@@ -105,6 +113,7 @@ class StatementParser {
   StatementKind parse_other() {
     if (take({"begin"})) return StatementKind::kBegin;
     if (take({"commit"})) return StatementKind::kCommit;
+    if (take({"rollback"})) return StatementKind::kRollback;
     if (take({"truncate"})) {
       take({"table"});
       take_table();
@@ -124,7 +133,9 @@ class StatementParser {
     take_table();
     found_.opens_block =
         rest_.size() > 2 && rest_[rest_.size() - 2].keyword == "start" && rest_.back().keyword == "transaction";
-    return has({"select"}) ? StatementKind::kReplace : may_exist ? StatementKind::kAlter : StatementKind::kCreate;
+    return has({"select"}) || has_cascade() ? StatementKind::kReplace
+           : may_exist                      ? StatementKind::kAlter
+                                            : StatementKind::kCreate;
   }
 
   StatementKind parse_drop() {
@@ -152,6 +163,7 @@ class StatementParser {
 
   StatementKind parse_alter() {
     take_table();
+    const bool cascades = has_cascade();
     bool keeps_rows = true;
     for (std::span<const SqlToken> clauses = rest_; !clauses.empty();) {
       size_t end = 0;
@@ -161,7 +173,8 @@ class StatementParser {
       keeps_rows &= parse_clause();
       clauses = clauses.subspan(std::min(end + 1, clauses.size()));
     }
-    return keeps_rows ? StatementKind::kAlter : StatementKind::kReplace;
+    if (cascades || found_.tables.size() > 1) return StatementKind::kReplace;
+    return keeps_rows ? StatementKind::kAlter : StatementKind::kRewrite;
   }
 
   // This and the next two return false if the clause may have changed more than the columns that it names.
@@ -184,9 +197,27 @@ class StatementParser {
       return false;
     }
     if (take({"engine"})) return has({"innodb"});
-    return !has({"engine"}) && take({"alter", "algorithm", "lock", "comment", "auto_increment", "force", "row_format",
-                                     "key_block_size", "enable", "disable", "analyze", "optimize", "rebuild",
-                                     "reorganize", "coalesce", "default", "charset", "character", "collate"});
+    return !has({"engine"}) && take({"alter",
+                                     "algorithm",
+                                     "lock",
+                                     "comment",
+                                     "auto_increment",
+                                     "force",
+                                     "row_format",
+                                     "key_block_size",
+                                     "enable",
+                                     "disable",
+                                     "analyze",
+                                     "optimize",
+                                     "rebuild",
+                                     "stats_persistent",
+                                     "stats_auto_recalc",
+                                     "stats_sample_pages",
+                                     "coalesce",
+                                     "default",
+                                     "charset",
+                                     "character",
+                                     "collate"});
   }
 
   bool parse_addition() {

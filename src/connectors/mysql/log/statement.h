@@ -14,12 +14,14 @@ struct Statement {
     kHarmless,
     kBegin,
     kCommit,
+    kRollback,  // It undoes changes that the log has. The server logs it only beside a table without transactions.
     kXaBegin,
     kXaCommit,  // Of a transaction that was prepared earlier.
     kUnknown,   // It may have changed any table, also through a trigger.
     kCreate,    // Its table is new and empty.
     kTruncate,
-    kReplace,  // Any row of its tables may have changed. A table without a name stands for all of its database.
+    kReplace,  // Its tables may have other rows. A table without a name stands for all of its database.
+    kRewrite,  // Any row of its table may have changed or gone.
     kAlter,    // Only the values of `columns` may have changed in its table. Columns that are null may be new.
   };
   Kind kind = Kind::kHarmless;

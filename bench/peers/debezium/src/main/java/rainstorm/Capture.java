@@ -13,16 +13,15 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Runs Debezium with the properties in a file, and sends its messages to a broker. The arguments are the file and the broker. */
+/**
+ * Runs Debezium, and sends its messages to a broker. The arguments are the broker and files of properties. A line on standard
+ * input ends the run with one file, and begins that with the next, in the same warm JVM.
+ */
 public final class Capture {
   private Capture() {}
 
   public static void main(String[] arguments) throws IOException {
-    Properties properties = new Properties();
-    try (Reader reader = Files.newBufferedReader(Path.of(arguments[0]))) {
-      properties.load(reader);
-    }
-    Map<String, Object> settings = Map.of("bootstrap.servers", arguments[1], "batch.size", 1_000_000, "linger.ms", 20);
+    Map<String, Object> settings = Map.of("bootstrap.servers", arguments[0], "batch.size", 1_000_000, "linger.ms", 20);
     KafkaProducer<byte[], byte[]> producer =
         new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
     // It does not wait for the broker, so it does less than a connector that must lose nothing.
@@ -35,8 +34,19 @@ public final class Capture {
     };
     DebeziumEngine.CompletionCallback exit = (succeeded, message, failure) -> {
       System.err.println(message);
-      Runtime.getRuntime().halt(succeeded ? 0 : 1);
+      if (!succeeded) {
+        Runtime.getRuntime().halt(1);
+      }
     };
-    DebeziumEngine.create(JsonByteArray.class).using(properties).notifying(consumer).using(exit).build().run();
+    for (int file = 1; file < arguments.length; file++) {
+      Properties properties = new Properties();
+      try (Reader reader = Files.newBufferedReader(Path.of(arguments[file]))) {
+        properties.load(reader);
+      }
+      try (var engine = DebeziumEngine.create(JsonByteArray.class).using(properties).notifying(consumer).using(exit).build()) {
+        new Thread(engine).start();
+        IO.readln();
+      }
+    }
   }
 }
