@@ -29,6 +29,7 @@
 #include "cli/run_ui/run_page.h"
 #include "cli/testing/command.h"
 #include "cli/values.h"
+#include "embedded/check.h"
 #include "engine/time/time_warnings.h"
 #include "io/out_of_memory.h"
 #include "node/variables.h"
@@ -255,6 +256,8 @@ Status Commands::try_connections() {
   if (!cluster.empty() || !node.empty())
     return check_on_cluster(cluster, node, invocation_.run, console_, backend_.client);
   invocation_.run.connect = cluster_connector(cluster, node, console_, backend_.client);
+  // The command that runs the job can name a state. Planning does not open it.
+  if (error_id(check_run(invocation_.run, true)) == ErrorId::kNeedsState) invocation_.run.state = "STATE";
   return backend_.plan(invocation_.run).status();
 }
 

@@ -157,9 +157,12 @@ class LogFetcher final : public postgres::Fetcher {
     return make_error(
         ErrorId::kSourceVanished, "DATA_LOSS: " + how,
         {{"note", note},
-         {"next", absl::StrCat("add --skip-missing to `rainstorm resume JOB`, or to the command with --state, ",
-                               subscription_.has_events() ? "to continue without the events that the job has not read"
-                                                          : "to copy all tables again and apply the difference")}});
+         {"next",
+          absl::StrCat("add --skip-missing to `rainstorm resume JOB`, or to the command with --state, ",
+                       subscription_.has_events()
+                           ? "to continue without the missed events; unless the job has copy=none, it then sends "
+                             "`reset` and all rows"
+                           : "to copy all tables again, and apply what differs from the rows that the job has")}});
   }
 
   // The log reports every change of a table's definition, so the catalog is read only then.
