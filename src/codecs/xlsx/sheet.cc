@@ -113,7 +113,18 @@ void SheetReader::open(std::string_view name, const Attributes& attributes) {
     open_cell(attributes);
   } else if (name == "row") {
     open_row(attributes["r"]);
+  } else if (name == "mergeCell") {
+    add_merged_cells(attributes["ref"]);
   }
+}
+
+void SheetReader::add_merged_cells(std::string_view reference) {
+  constexpr size_t kMostRanges = 10'000;
+  const size_t colon = reference.find(':');
+  if (colon == reference.npos || merged_rows.size() == kMostRanges) return;
+  const CellPlace first = parse_cell_place(reference.substr(0, colon)).value_or(CellPlace()),
+                  last = parse_cell_place(reference.substr(colon + 1)).value_or(CellPlace());
+  if (first.row > 0 && first.row < last.row) merged_rows.push_back({first, last});
 }
 
 void SheetReader::add_text(std::string_view text) {

@@ -49,6 +49,8 @@ class SheetReader final : public XmlReader {
   // The first cell so far that has an error such as #DIV/0!, the first formula whose result was not saved, and
   // the first whose saved result the workbook marks as not valid.
   std::optional<CellPlace> first_error, first_uncomputed, first_stale;
+  // The first ranges of merged cells that span several rows. A sheet lists them after its last row.
+  std::vector<CellRange> merged_rows;
 
  private:
   void open(std::string_view name, const Attributes& attributes) override;
@@ -57,6 +59,7 @@ class SheetReader final : public XmlReader {
   void open_row(std::string_view reference);
   void open_cell(const Attributes& attributes);
   void close_cell();
+  void add_merged_cells(std::string_view reference);
   bool read_value(std::string text, Cell* cell) const;
   void fail_at_cell(const char* fault);
 

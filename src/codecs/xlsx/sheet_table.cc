@@ -143,6 +143,7 @@ class TableFinder {
     note_cell(reader.first_uncomputed, "has a formula whose result was not saved; such cells are null");
     note_cell(reader.first_stale,
               "has a formula whose result may be out of date; to compute it, open and save the file");
+    note_merged_cells(&reader);
     RS_RETURN_IF_ERROR(make_columns());
     return std::move(table_);
   }
@@ -211,6 +212,19 @@ class TableFinder {
   void note_cell(std::optional<CellPlace> place, const char* fault) {
     if (place && (!has_ended_ || place->row <= last_row_))
       note(absl::StrCat("the cell ", column_letters(place->column), place->row, " ", fault));
+  }
+
+  // The table may have ended before the sheet has, and a fault in the remaining rows does not concern it.
+  void note_merged_cells(SheetReader* reader) {
+    while (reader->next().value_or(std::nullopt)) continue;
+    const auto found = std::ranges::find_if(reader->merged_rows, [this](const CellRange& range) {
+      return range.first.row >= table_.data.first.row && range.first.row < last_row_ &&
+             seen_.contains(range.first.column);
+    });
+    if (found == reader->merged_rows.end()) return;
+    note(absl::StrCat("the cells ", column_letters(found->first.column), found->first.row, ":",
+                      column_letters(found->last.column), found->last.row,
+                      " are merged, so only their first row has the value; unmerge such cells and fill them down"));
   }
 
   struct SeenColumn {

@@ -1,4 +1,5 @@
 #include "operators/weighted/group_aggregate.h"
+#include "operators/aggregate/stats/whole_lists.h"
 
 #include "base/check.h"
 #include "operators/aggregate/stats/aggregates.h"
@@ -108,6 +109,7 @@ class GroupList final : public AggregateWithRows {
         values.push_back(typed);
     }
     if (values.empty()) return Value();
+    if (stats::is_whole_list(spec_) && values.size() < spec_.limit && !has_room()) return std::nullopt;
     return stats::list_result(
         spec_.kind, spec_.separator, values.size(), [&](size_t i) { return values[i]; }, arena);
   }

@@ -8,6 +8,7 @@
 #include "base/variants.h"
 #include "operators/aggregate/stats/aggregate_table.h"
 #include "operators/aggregate/stats/results.h"
+#include "operators/aggregate/stats/whole_lists.h"
 #include "operators/weighted/group_aggregate.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/sender.h"
@@ -150,9 +151,9 @@ class StatsOperator final : public WeightedOperator, private GroupRows {
   void put_results() {
     arena_.clear();
     put_key_columns();
-    for (const BoundAggregate& each : aggregates_) {
-      const std::optional<rows::Value> value = each.aggregate->result(&arena_);
-      if (!value) return fail(stats::mixed_units(!spec_.keys.empty(), group_.bytes));
+    for (size_t i = 0; i < aggregates_.size(); ++i) {
+      const std::optional<rows::Value> value = aggregates_[i].aggregate->result(&arena_);
+      if (!value) return fail(stats::missing_result(spec_.aggregations[i], !spec_.keys.empty(), group_.bytes));
       rows::put_typed(*value, &line_);
       line_ += '\t';
     }

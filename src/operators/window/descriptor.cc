@@ -274,7 +274,7 @@ class WindowPlanner {
                                   : text == "null"              ? kNull
                                   : text == "previous"          ? kPrevious
                                                                 : kNone;
-    window_.fill = {kind, WindowFill::kDefaultWindows};
+    window_.fill = {kind};  // Without for=, the aggregate chooses the number of windows.
     if (kind != kNone) return Ok();
     return rows::expression_error(
         word.begin, "expected zero, null or previous",

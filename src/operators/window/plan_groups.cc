@@ -13,6 +13,12 @@
 
 namespace rs {
 namespace {
+// Keys that have gone must be forgotten soon, but a total has only one row in each window.
+void choose_filled_windows(bool has_keys, const Rules& rules, WindowFill* fill) {
+  if (!fill->is_on() || fill->windows > 0) return;
+  fill->windows = has_keys || !rules.refuses_misleading_jobs ? WindowFill::kDefaultWindows : WindowFill::kMostWindows;
+}
+
 std::vector<RowColumn> bound_columns(const Timing& timing) {
   const rows::Type type = timing.kind == Timing::Kind::kRows ? rows::Type::kInteger : rows::Type::kTime;
   return {{.name = "window_start", .type = type}, {.name = "window_end", .type = type}};
@@ -173,6 +179,7 @@ StatusOr<PlannedVerb> finish_stats(StatsSpec spec, std::vector<RowColumn> column
   const auto bound = std::ranges::find_if(spec.keys, [&](rows::Slot key) { return rows->is_window_bound(key); });
   std::optional<TimeUse> use;
   std::optional<TimedSpec> timed = take_timing(true, stage, rows, &use);
+  if (timed) choose_filled_windows(!spec.keys.empty(), *rows->rules, &timed->timing.fill);
   if (!timed && bound == spec.keys.end()) {
     spec.is_bounded = rows->rules->bounds_combiners && !stage.emits_changes && !needs_weights;
     spec.program = rows->take_program(used_slots(spec));

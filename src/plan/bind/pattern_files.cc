@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "operators/registry.h"
+#include "plan/sample/doubtful_lines.h"
 
 namespace rs {
 Status take_in_patterns(io::Directory* files, JobSpec* job) {
@@ -21,6 +22,7 @@ Status take_in_patterns(io::Directory* files, JobSpec* job) {
     stage.argv = std::move(argv);
     stage.stands_in = std::holds_alternative<StandIn>(*parsed);
   }
+  note_doubtful_lines(*files, job);
   return Ok();
 }
 }  // namespace rs

@@ -7,6 +7,6 @@
 
 namespace rs {
 // Errors: kNoInput, kInputUnread. What only grep itself can read (options of its own, a file without a line) is left
-// to it.
+// to it. It also warns of what the files of plain lines show (plan/sample/doubtful_lines.h).
 Status take_in_patterns(io::Directory* files, JobSpec* job);
 }  // namespace rs

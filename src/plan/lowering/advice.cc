@@ -8,9 +8,12 @@
 #include "base/error.h"
 #include "operators/join_type.h"
 #include "operators/operands.h"
+#include "operators/parse_words.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
+#include "plan/programs/beyond_line.h"
 #include "plan/syntax/spelling.h"
+#include "re2/re2.h"
 #include "rows/expr/syntax.h"
 
 namespace rs {
@@ -49,6 +52,50 @@ bool is_program(const LogicalNode& node) {
 bool has_program_after_updates(const LogicalPlan& plan) {
   return std::ranges::any_of(
       plan.nodes, [&](const LogicalNode& node) { return is_program(node) && !plan.input_of(node).only_appends(); });
+}
+
+// Returns the code that an interpreter or a shell gets on its command line, or the empty text for any other program.
+std::string inline_script(const std::vector<std::string>& argv) {
+  static const RE2 interpreter(R"((.*/)?(perl|ruby|python[\d.]*|node|php|(ba|da|z)?sh))"), option(R"(-\w*[ceEr])");
+  if (!RE2::FullMatch(argv[0], interpreter)) return "";
+  const auto found = std::ranges::find_if(argv, [](const std::string& word) { return RE2::FullMatch(word, option); });
+  return argv.end() - found > 1 ? found[1] : "";
+}
+
+bool script_seems_to_filter(const std::vector<std::string>& command) {
+  static const RE2 condition(R"(\b(if|unless|next|[ef]?grep|select|filter)\b)");
+  const std::vector<std::string> argv = without_wrappers(command);
+  return seems_to_filter(argv) || RE2::PartialMatch(inline_script(argv), condition);
+}
+
+// A program that only keeps the last line, or the last value of each key, is right.
+bool seems_to_combine(const std::vector<std::string>& command) {
+  static const RE2 tool(R"((.*/)?(wc|uniq|sort|head|datamash))"),
+      arithmetic(R"(\+=|\+\+|\w ?= ?\$?\w+ ?\+|END.*(\bNR\b|\$\.)|\b(sum\(|(wc|uniq|datamash)\b))"),
+      slurps(R"(^-\w*s|^--slurp$|\binputs\b)");
+  const std::vector<std::string> argv = without_wrappers(command);
+  if (RE2::FullMatch(argv[0], tool)) return true;
+  if (argv[0].ends_with("jq"))
+    return std::ranges::any_of(argv, [](const std::string& word) { return RE2::PartialMatch(word, slurps); });
+  if (argv[0].ends_with("awk")) return !treats_lines_alone(argv, false) && RE2::PartialMatch(argv.back(), arithmetic);
+  return RE2::PartialMatch(inline_script(argv), arithmetic);
+}
+
+// True if a stage since the last aggregate has set a key, even one that a program has lost since.
+bool follows_key(const LogicalPlan& plan, const LogicalNode& node) {
+  if (node.inputs.empty()) return false;
+  const LogicalNode& before = plan.nodes[node.inputs[0]];
+  if (before.kind != LogicalNode::Kind::kStage) return false;
+  const std::optional<VerbType> type = before.stage.type();
+  if (before.stage.framed || type == VerbType::kKey || type == VerbType::kSplit) return true;
+  return !(type && groups_rows(*type)) && follows_key(plan, before);
+}
+
+std::string total_of(const StageSpec& stage, const FieldSpec& field) {
+  const std::string& verb = stage.argv[0];
+  if (stage.argv.size() == 1) return "write stats " + verb + "(line)";
+  if (field.kind == FieldSpec::Kind::kAwk) return absl::StrCat("write stats ", verb, "(field(", field.column, "))");
+  return absl::StrCat("write select ", stage.argv[1], " | ", verb, " 1");
 }
 }  // namespace
 
@@ -119,13 +166,36 @@ void warn_of_stale_results(const LogicalPlan& plan, std::vector<std::string>* no
     const bool is_verb =
         node.is_stateless() && node.stage.type() == VerbType::kFilter && !keeps_passing(node.stage, input);
     const bool is_unnest = node.stage.type() == VerbType::kUnnest;
-    const bool drops_rows = is_verb || is_unnest || (is_program(node) && seems_to_filter(node.stage.argv));
+    const bool drops_rows = is_verb || is_unnest || (is_program(node) && script_seems_to_filter(node.stage.argv));
     if (!drops_rows || !plan.on_any_path(node, keeps_rows)) continue;
     notes->push_back(
         absl::StrCat("a result of `", input.updated_at, "` stays in the output even if it later ",
                      is_unnest ? "gives other rows in `" : "fails `", node.stage.text, "`; to take it back, ",
                      has_program_after_updates(plan) ? "use verbs such as `where` in place of programs, and " : "",
                      "add changes=weights after the sink"));
+  }
+}
+
+void warn_of_combined_updates(const JobSpec& job, const LogicalPlan& plan, std::vector<std::string>* notes) {
+  for (const LogicalNode& node : plan.nodes) {
+    if (!is_program(node) || plan.input_of(node).only_appends() || !seems_to_combine(node.stage.argv)) continue;
+    notes->push_back(absl::StrCat(
+        "`", plan.input_of(node).updated_at, "` emits a row for each change, and `", node.stage.text,
+        "` takes each of them as a new row; for a result over the final values, ", final_result_advice(job)));
+  }
+}
+
+void warn_of_lines_as_keys(const LogicalPlan& plan, std::vector<std::string>* notes) {
+  for (const LogicalNode& node : plan.nodes) {
+    if (node.kind != LogicalNode::Kind::kStage || node.stage.type() != VerbType::kAggregate || !node.verb) continue;
+    const std::optional<FieldSpec> key = node.verb->key();
+    if (!key || key->kind != FieldSpec::Kind::kLine || verb_of_stage(node.stage)->arguments_are_key ||
+        plan.input_of(node).form != Edge::Form::kLines || follows_key(plan, node))
+      continue;
+    const FieldSpec field = parse_field("", node.stage.argv.back()).value_or(FieldSpec());
+    notes->push_back(absl::StrCat("without `by`, `", node.stage.text,
+                                  "` gives a result for each distinct line; for a total, ",
+                                  total_of(node.stage, field)));
   }
 }
 

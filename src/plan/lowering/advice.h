@@ -17,6 +17,10 @@ std::string needs_end(const JobSpec& job, const std::string& verb);
 Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan);
 // Warns of each `where` after which a sink that cannot delete rows may keep a result that no longer passes.
 void warn_of_stale_results(const LogicalPlan& plan, std::vector<std::string>* notes);
+// Warns of each program that seems to combine lines of which later ones replace earlier ones.
+void warn_of_combined_updates(const JobSpec& job, const LogicalPlan& plan, std::vector<std::string>* notes);
+// Warns of each sum, avg, min or max of plain lines that has no `by`, and so takes the whole line as its key.
+void warn_of_lines_as_keys(const LogicalPlan& plan, std::vector<std::string>* notes);
 // The error for a stage that cannot follow `updating`, whose rows replace earlier ones.
 Status refuse_updates(const JobSpec& job, const std::string& updating, const StageSpec& stage);
 // The error for a join that must know all rows of its second input. `waits_for_right` is that of JoinFacts.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "base/rules.h"
 #include "codecs/message_types.h"
@@ -90,6 +91,12 @@ bool writes_displaced_name(const TaskSpec& task) {
   const ParquetOptions options = decode_parquet_options(task.sink->parquet).value_or(ParquetOptions());
   return options.codec == kAvroCodec.name && has_displaced_name(parse_schema(options.preferred).value_or(DataType()));
 }
+
+bool has_null_padding(const JobSpec& job) {
+  return std::ranges::any_of(job.stages, [](const StageSpec& stage) {
+    return stage.origin && stage.origin->script && absl::StrContains(stage.origin->script->text, "null_padding");
+  });
+}
 }  // namespace
 
 std::vector<std::string> known_table_faults(const JobSpec& job, const Graph& graph) {
@@ -109,6 +116,8 @@ std::vector<std::string> known_table_faults(const JobSpec& job, const Graph& gra
     faults.emplace_back("the columns of `parse` have no types, so views serve them as text unless they are declared");
   if (!rules.keeps_valid_field_names && std::ranges::any_of(graph.tasks, writes_displaced_name))
     faults.emplace_back("a field of Avro such as a_b has the values of the column `a b`, and not those of `a_b`");
+  if (!rules.rejects_ambiguous_rows && has_null_padding(job))
+    faults.emplace_back("null_padding ignores the extra cells of a row that is too long");
   return faults;
 }
 }  // namespace rs

@@ -24,6 +24,15 @@ bool can_miss_some_windows(const OutputSpec& output) {
          });
 }
 
+bool stops_filling_total(const JobSpec& job) {
+  const auto fills = [](const StageSpec& stage) {
+    const std::string line = stage.type() == VerbType::kWindow ? stage_line(stage) : "";
+    return line.contains(" fill=") && !line.contains(" for=");
+  };
+  const auto sets_key = [](const StageSpec& stage) { return stage.type() == VerbType::kKey; };
+  return std::ranges::any_of(job.stages, fills) && std::ranges::none_of(job.stages, sets_key);
+}
+
 bool sends_history_of_messages(const OutputSpec& output) {
   const auto* const upserts = options_of<weighted::UpsertsToWeights>(*output.combine);
   return upserts != nullptr && upserts->emits_history && upserts->input.messages;
@@ -60,6 +69,8 @@ std::vector<std::string> known_time_faults(const JobSpec& job, const Graph& grap
     faults.emplace_back("a temporal join loses the last version of a deleted row, even for events before the deletion");
   if (!rules.omits_unchanged_rows && sends_unchanged_rows(job, graph))
     faults.emplace_back("a sink with changes=weights can get the deletion and the insertion of an unchanged row");
+  if (!rules.refuses_misleading_jobs && stops_filling_total(job))
+    faults.emplace_back("a result without a key is filled for only 1000 windows");
   return faults;
 }
 }  // namespace rs

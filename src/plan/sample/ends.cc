@@ -7,7 +7,9 @@
 #include "connectors/sample/sample.h"
 #include "format/data_type.h"
 #include "format/table/marks.h"
+#include "operators/ends/rows/strict_table.h"
 #include "plan/sample/columns.h"
+#include "plan/sample/short_rows.h"
 
 namespace rs {
 bool is_live(const SourceSpec& source) {
@@ -52,8 +54,11 @@ VerbPtr table_reader(const JobSpec& job, bool parsed_next, std::string file_filt
   RowSyntax syntax = table.syntax;
   if (!job.rules().has_directory_columns && table.format == TableFormat::kJson) syntax.directories.clear();
   parsed_next &= syntax.directories.empty();  // A malformed row is refused as it stands in its file.
-  return read_table_verb({std::move(rows), std::move(syntax), is_live(job.source), parsed_next, knows_marks,
-                          removes_guards, std::move(file_filter)});
+  ReadTable reader{std::move(rows), std::move(syntax), is_live(job.source),   parsed_next,
+                   knows_marks,     removes_guards,    std::move(file_filter)};
+  if (!job.rules().rejects_ambiguous_rows || table.format != TableFormat::kCsv)
+    return read_table_verb(std::move(reader));
+  return read_strict_table_verb(std::move(reader), has_only_short_rows(job.source.options));
 }
 
 VerbPtr csv_writer(const JobSpec& job, const WriteRows& rows, const std::vector<std::string>& names) {

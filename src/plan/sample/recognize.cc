@@ -30,8 +30,11 @@
 #include "plan/sample/change_rows.h"
 #include "plan/sample/columns.h"
 #include "plan/sample/csv_shape.h"
+#include "plan/sample/doubtful_rows.h"
+#include "plan/sample/doubtful_values.h"
 #include "plan/sample/ends.h"
 #include "plan/sample/json_shape.h"
+#include "plan/sample/short_rows.h"
 #include "plan/sample/spelled_values.h"
 #include "plan/sample/type_sample.h"
 #include "plan/sample/united_schema.h"
@@ -64,6 +67,9 @@ StatusOr<TableOptions> typed_options(const JobSpec& job) {
     return make_error(ErrorId::kBadValue,
                       "complete=, fields=, glued=, order= and preamble= are detected, and cannot be given",
                       {{"next", "omit the option"}});
+  if (has_only_short_rows(words) && !job.rules().rejects_ambiguous_rows)
+    return make_error(ErrorId::kBadValue, "a job under the rules of an older version cannot have ragged=short",
+                      {{"next", "start a new job, on a cluster after upgrading all nodes"}});
   options.rules = &job.rules();
   options.reads_logs = job.rules().reads_log_tables && job.rules().recognizes_exact_csv;
   // A sink that adds no apostrophes would turn a guarded formula into a live one.
@@ -120,6 +126,7 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
   const bool by_lines = options.multiline == false || (live && !reads_objects(job));
   std::map<std::string, size_t> counts;
   TypeSample types;
+  DoubtfulValues doubts(job.source, job.stages);
   DataType declared{DataType::Kind::kStruct};
   std::vector<std::string> conflicts;
   JsonNames names{.paths = {options.columns.begin(), options.columns.end()}, .in_order = options.columns};
@@ -135,6 +142,7 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
       if (names.paths.contains(path)) ++counts[path];
     if (job.source.samples_types && job.source.codec == nullptr && file < kMostSamples)
       types.add_records(sample.text, shape.layout);
+    if (job.source.codec == nullptr) doubts.add_records(sample.text, shape.layout);
     if (takes_debezium_types(job) && sample.schema)
       unite_types(parse_schema(*sample.schema).value_or(declared), &declared, &conflicts);
     table.files.push_back(shape.layout);
@@ -142,6 +150,7 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
     if (file == 0) table.numeric_dates = members_with_numeric_dates(sample);
     if (file == 0) table.description = absl::StrCat(shape.description, " in ", encoding_text(sample, Encoding::kAuto));
   }
+  doubts.add_notes(&table.notes);
   if (live) table.files.assign(1, {});
   table.sampled_types = types.type(job.rules());
   table.schema = schema_text(declared);
@@ -321,8 +330,10 @@ class CsvRecognizer {
         live_(is_live(job.source)),
         wanted_(names_in_job(job)),
         spelled_(job.source.options),
+        doubts_(job.source, job.stages),
         table_{.encoding = options.encoding,
                .ragged = options.ragged,
+               .has_all_names = !options.ragged || has_only_short_rows(job.source.options),
                .syntax = options.syntax,
                .guards_formulas = options.guards_formulas,
                .multiline = options.multiline} {}
@@ -355,6 +366,7 @@ class CsvRecognizer {
       describe(sample, shape, options_, &table_);
     }
     RS_RETURN_IF_ERROR(add_columns(sample, shape));
+    note_doubtful_rows(job_.source.options, wanted_, sample.name, shape, &table_.notes);
     if (shape.has_fields) {
       table_.syntax.has_fields = true;
       table_.syntax.comment = '#';
@@ -378,6 +390,7 @@ class CsvRecognizer {
       file.backslashes = table_.syntax.backslashes;
     }
     table_.decimals = marks_of_columns();
+    doubts_.add_notes(&table_.notes);
     const bool doubts_commas = options_.decimals.empty() && table_.dialect.separator == ',';
     table_.sampled_types.kind = DataType::Kind::kStruct;
     const std::vector<std::string> names = types_.empty() ? table_.names : distinct_names(table_.names);
@@ -446,6 +459,11 @@ class CsvRecognizer {
       seen_[i] = {seen_[i].point || marks.point, seen_[i].comma || marks.comma};
     }
     if (job_.source.samples_types && table_.files.size() <= kMostSamples) sample_types(shape, order);
+    std::vector<DecimalMark> marks(shape.names.size());
+    const std::vector<DecimalMark> known_marks = marks_of_columns();
+    for (size_t i = 0; i < order.size(); ++i)
+      if (order[i] != kAbsentColumn) marks[order[i]] = known_marks[i];
+    doubts_.add_cells(shape.names, shape.rows, marks);
     table_.syntax.orders.resize(table_.files.size());
     table_.syntax.orders.back() = std::move(order);
     return Ok();
@@ -543,6 +561,7 @@ class CsvRecognizer {
   const bool live_;
   const std::vector<std::string> wanted_;
   SpelledValues spelled_;
+  DoubtfulValues doubts_;
   SourceTable table_;
   std::vector<MarksSeen> seen_;
   std::vector<TypeSample> types_;

@@ -12,6 +12,7 @@
 #include "format/data_type.h"
 #include "format/table/cells.h"
 #include "format/table/directory_columns.h"
+#include "plan/sample/short_rows.h"
 #include "plan/sample/spelled_values.h"
 
 namespace rs {
@@ -117,7 +118,8 @@ std::string read_option(const std::string& name, const std::string& value, Table
     return unless(
         choose(kEncodingNames, value, &to->encoding),
         "utf-8, windows-1252 or latin-1; UTF-16 is detected by its byte-order mark, and iconv converts others");
-  if (name == "ragged") return unless(choose(kTruthNames, value, &to->ragged), "true or false");
+  if (name == "ragged")
+    return unless(choose(kTruthNames, value == kShortRows ? "true" : value, &to->ragged), "true, false or short");
   if (name == "formulas") return unless(choose(kFormulaNames, value, &to->guards_formulas), "escape or keep");
   if (name == "keys") return unless(value == "all" || value == "sample", "all or sample");
   if (name == "escape") return unless(choose(kEscapeNames, value, &to->backslashes.emplace()), "backslash or none");
@@ -245,7 +247,7 @@ TableWords words_of(const SourceTable& table) {
   words["separator"] = syntax.spaces ? "space" : separator_name(table.dialect.separator);
   words["quote"] = name_in(kQuoteNames, table.dialect.quote);
   words["encoding"] = name_in(kEncodingNames, table.encoding);
-  words["ragged"] = name_in(kTruthNames, table.ragged);
+  words["ragged"] = table.ragged && table.has_all_names ? kShortRows : name_in(kTruthNames, table.ragged);
   words["header"] = table.has_header ? "1" : "none";
   words["decimal"] = absl::StrJoin(table.decimals, ",", mark);
   words["offset"] = absl::StrJoin(table.files, ",", offset);
@@ -283,6 +285,7 @@ StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
                     .ragged = options.ragged,
                     .has_header = options.header > 0u,
                     .names = options.columns,
+                    .has_all_names = !options.ragged || has_only_short_rows(words),
                     .decimals = options.decimals,
                     .syntax = options.syntax,
                     .guards_formulas = options.guards_formulas,

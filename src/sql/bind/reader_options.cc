@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/rules.h"
 #include "codecs/xlsx/xlsx.h"
 #include "format/table/cells.h"
+#include "plan/sample/short_rows.h"
 #include "plan/sample/spelled_values.h"
 #include "sql/bind/file_options.h"
 #include "sql/bind/scope.h"
@@ -135,7 +137,7 @@ class ReaderTranslation {
                                    {"windows-1252", "latin-1"}},
                                   "write 'utf-8', 'utf-16' or 'latin-1', and convert other files with iconv"));
     result_.may_lack_cells = given_.flag({"null_padding"}).value_or(false);
-    if (result_.may_lack_cells) set("ragged", "true");
+    if (result_.may_lack_cells) set("ragged", builder_.rules->rejects_ambiguous_rows ? kShortRows : "true");
   }
 
   void read_csv_values() {

@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "operators/aggregate/stats/aggregates.h"
 #include "operators/aggregate/stats/row_place.h"
+#include "operators/aggregate/stats/whole_lists.h"
 #include "rows/value/convert.h"
 
 namespace rs::stats {
@@ -72,6 +73,7 @@ class OrderedValues final : public PerGroup<KeptValues> {
     if (values.empty()) return rows::Value();
     if (spec_.kind < Aggregation::Kind::kList)
       return rows::read_typed(values.begin()->typed, arena).value_or(rows::Value());
+    if (is_whole_list(spec_) && values.size() < spec_.limit && states_[group].bytes >= kListBytes) return std::nullopt;
     std::vector<std::string_view> texts;
     for (const PlacedValue& value : values) texts.push_back(value.typed);
     const auto typed_at = [&texts](size_t i) { return texts[i]; };

@@ -14,6 +14,7 @@
 #include "operators/aggregate/stats/aggregate_type.h"
 #include "operators/aggregate/stats/plan.h"
 #include "operators/aggregate/stats/specs.h"
+#include "operators/aggregate/stats/whole_lists.h"
 #include "operators/parse_words.h"
 #include "operators/planning/passed_times.h"
 #include "operators/window/plan_groups.h"
@@ -157,6 +158,8 @@ class StatsPlanner {
                                          " with a further argument"));
       return Ok();
     }
+    // SQL, whose stages have labels, checks the size of its lists itself.
+    if (rows_.rules->refuses_misleading_jobs && rows_.labels == nullptr) stats::require_whole_list(list);
     const Syntax& limit = call.arguments.back();
     const bool is_number = limit.kind == Syntax::Kind::kLiteral && limit.type == rows::Type::kDecimal;
     if (is_number && parse_column(limit.text, &list->limit) && list->limit <= most && list->is_valid()) return Ok();

@@ -10,6 +10,7 @@
 #include "operators/aggregate/stats/group_key.h"
 #include "operators/aggregate/stats/groups.h"
 #include "operators/aggregate/stats/results.h"
+#include "operators/aggregate/stats/whole_lists.h"
 #include "operators/second_version.h"
 #include "rows/value/convert.h"
 #include "rows/value/typed.h"
@@ -21,7 +22,7 @@ namespace {
 // The accumulators are numbered in the order of the columns of the result.
 class StatsResults final : public GroupResults {
  public:
-  StatsResults(const StatsSpec& spec, Accumulators* to) : packs_(spec.is_bounded) {
+  StatsResults(const StatsSpec& spec, Accumulators* to) : spec_(spec), packs_(spec.is_bounded) {
     for (const rows::Slot slot : spec.keys) keys_.push_back(to->append(std::make_unique<KeyType>(slot)));
     for (const Aggregation& aggregation : spec.aggregations)
       aggregates_.push_back(to->append(aggregate_of(aggregation.kind).method.for_groups(aggregation)));
@@ -33,9 +34,9 @@ class StatsResults final : public GroupResults {
     arena_.clear();
     std::string_view rest = key;
     for (const KeyType* column : keys_) put(column->take_column(group, &rest, &arena_));
-    for (const Aggregate* column : aggregates_) {
-      const std::optional<rows::Value> value = column->result(group, &arena_);
-      if (!value) return mixed_units(!keys_.empty(), key);
+    for (size_t i = 0; i < aggregates_.size(); ++i) {
+      const std::optional<rows::Value> value = aggregates_[i]->result(group, &arena_);
+      if (!value) return missing_result(spec_.aggregations[i], !keys_.empty(), key);
       put(*value);
     }
     RS_CHECK(!line_.empty(), "a result has a column");
@@ -51,6 +52,7 @@ class StatsResults final : public GroupResults {
     line_.added(static_cast<size_t>(end + 1 - begin));
   }
 
+  const StatsSpec& spec_;
   const bool packs_;
   std::vector<const KeyType*> keys_;
   std::vector<const Aggregate*> aggregates_;
@@ -132,6 +134,14 @@ Status mixed_units(bool has_key, std::string_view key) {
   const std::string place = has_key ? absl::StrCat(" for the key \"", shown_line(key), "\"") : "";
   return make_error(ErrorId::kValueType, "an aggregate has received both durations and numbers without a unit" + place,
                     {{"next", "give all values a unit, or convert the durations, as in sum(epoch(took))"}});
+}
+
+Status missing_result(const Aggregation& aggregation, bool has_key, std::string_view key) {
+  if (!is_whole_list(aggregation)) return mixed_units(has_key, key);
+  const std::string place = has_key ? absl::StrCat(" for the key \"", shown_line(key), "\"") : "";
+  return make_error(ErrorId::kValueType,
+                    absl::StrCat("a list has reached 1 MiB before its limit of ", aggregation.limit, " values", place),
+                    {{"next", "lower the limit, or shorten the values, as in list(left(x, 100), 1000)"}});
 }
 
 std::optional<rows::Slot> required_slot(const StatsSpec& spec) {

@@ -6,6 +6,7 @@
 #include "operators/descriptor.h"
 #include "operators/ends/rows/check_final_types.h"
 #include "operators/ends/rows/rows.h"
+#include "operators/ends/rows/strict_table.h"
 
 namespace rs {
 namespace {
@@ -69,6 +70,7 @@ class CheckFinalTypesVerb final : public VerbOf<CheckFinalTypes> {
 }  // namespace
 
 const ReadTable* read_table_of(const OperatorSpec& spec) {
+  if (const ReadTable* strict = options_of<ReadStrictTable>(spec)) return strict;
   if (const ReadTable* united = options_of<ReadUnitedTable>(spec)) return united;
   if (const ReadTable* log = options_of<ReadLogTable>(spec)) return log;
   const ReadTable* const marked = options_of<ReadMarkedTable>(spec);
@@ -87,7 +89,9 @@ std::string reading_form(const OperatorSpec& spec) {
   form.rows.offsets.clear();
   form.syntax.orders.clear();
   form.parsed_next = false;
-  return write_fields(form) + (form.rows.names.empty() ? "" : form.syntax.directories);
+  const ReadStrictTable* const strict = options_of<ReadStrictTable>(spec);
+  return write_fields(form) + (form.rows.names.empty() ? "" : form.syntax.directories) +
+         (strict != nullptr && strict->refuses_long_rows ? " ragged=short" : "");
 }
 
 OperatorSpecPtr with_files_of(const OperatorSpecPtr& reader, const OperatorSpecPtr& old) {
@@ -96,7 +100,16 @@ OperatorSpecPtr with_files_of(const OperatorSpecPtr& reader, const OperatorSpecP
   if (next == nullptr || before == nullptr) return old;
   ReadTable table = *before;
   table.parsed_next = next->parsed_next;
-  return read_table_verb(std::move(table));
+  const ReadStrictTable* const strict = options_of<ReadStrictTable>(*old);
+  return strict != nullptr ? read_strict_table_verb(std::move(table), strict->refuses_long_rows)
+                           : read_table_verb(std::move(table));
+}
+
+VerbPtr read_strict_table_verb(ReadTable table, bool refuses_long_rows) {
+  if (!refuses_long_rows && !(table.rows.has_header && (table.live || table.rows.names.size() == 2)))
+    return read_table_verb(std::move(table));
+  table.parsed_next &= !refuses_long_rows;  // The next operator takes rows of any width.
+  return make_verb<ReadTableVerb<ReadStrictTable>>({{{{std::move(table)}}}, refuses_long_rows});
 }
 
 VerbPtr read_table_verb(ReadTable table) {
@@ -116,8 +129,8 @@ VerbPtr write_rows_verb(WriteRows rows) { return make_verb<WriteRowsVerb>(rows);
 OperatorDescriptor describe_rows() {
   return {.decoders = {decoder_of<ReadRowsVerb>(), decoder_of<WriteRowsVerb>(), decoder_of<ReadTableVerb<ReadTable>>(),
                        decoder_of<ReadTableVerb<ReadMarkedTable>>(), decoder_of<ReadTableVerb<ReadLogTable>>(),
-                       decoder_of<ReadTableVerb<ReadUnitedTable>>(), decoder_of<WriteTableVerb>(),
-                       decoder_of<CheckParquetTypesVerb>(), decoder_of<CheckFinalTypesVerb>(),
-                       decoder_of<WriteStreamRowsVerb>()}};
+                       decoder_of<ReadTableVerb<ReadUnitedTable>>(), decoder_of<ReadTableVerb<ReadStrictTable>>(),
+                       decoder_of<WriteTableVerb>(), decoder_of<CheckParquetTypesVerb>(),
+                       decoder_of<CheckFinalTypesVerb>(), decoder_of<WriteStreamRowsVerb>()}};
 }
 }  // namespace rs

@@ -4,6 +4,7 @@
 #include <array>
 #include <set>
 #include <unordered_set>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "base/check.h"
@@ -20,6 +21,7 @@
 #include "format/table/row_errors.h"
 #include "format/text/field.h"
 #include "operators/ends/rows/rows.h"
+#include "operators/ends/rows/strict_table.h"
 
 namespace rs {
 namespace {
@@ -197,8 +199,11 @@ class JsonReading final : public TableReading {
 
 class CsvReading final : public TableReading {
  public:
-  explicit CsvReading(const ReadTable& table)
+  // See ReadStrictTable for the two flags.
+  CsvReading(const ReadTable& table, bool is_strict, bool refuses_long_rows)
       : TableReading(table),
+        is_strict_(is_strict),
+        refuses_long_rows_(refuses_long_rows),
         names_(spec().rows.names),
         dialect_(spec().rows.dialect),
         known_names_(names_.begin(), names_.end()),
@@ -281,8 +286,12 @@ class CsvReading final : public TableReading {
     CellReader reader(row, dialect_);
     const size_t cells = reader.skip(SIZE_MAX, &scratch_);
     if (reader.broken()) return refuse(row, broken_quotes(row));
-    if (cells != names_.size() && !spec().rows.ragged) return refuse(row, wrong_row_width(row, cells, names_.size()));
+    if (!fits(cells, names_.size())) return refuse(row, wrong_row_width(row, cells, names_.size()));
     pass(row, line);
+  }
+
+  bool fits(size_t cells, size_t columns) const {
+    return cells == columns || (spec().rows.ragged && (cells < columns || !refuses_long_rows_));
   }
 
   // IIS writes the names again whenever it restarts, and its settings may have changed by then.
@@ -325,7 +334,7 @@ class CsvReading final : public TableReading {
     cells += reader.skip(SIZE_MAX, &scratch_);
     if (reader.broken()) return true;
     if (!is_marked && cells > 1 && (blanks == cells || (names == cells && cells == width_))) return false;
-    if (cells == width_ || spec().rows.ragged) return true;
+    if (fits(cells, width_)) return true;
     refuse(row, wrong_row_width(row, cells, width_));
     return false;
   }
@@ -379,13 +388,26 @@ class CsvReading final : public TableReading {
       const std::set<std::string_view> found(cells.begin(), cells.end());
       const auto names =
           std::ranges::count_if(found, [this](std::string_view cell) { return known_names_.contains(cell); });
-      return names >= 2 && names * 2 >= std::ssize(cells) && std::ranges::none_of(cells, is_number);
+      const bool has_names = (names >= 2 && names * 2 >= std::ssize(cells)) || (is_strict_ && has_moved_name(cells));
+      return has_names && std::ranges::none_of(cells, is_number);
     }
-    if (cells.size() < 3) return false;  // Two names, like single letters, may well be data.
+    if (cells.size() < (is_strict_ ? 2 : 3)) return false;  // Single letters may well be data too.
     const std::unordered_set<std::string_view> distinct(cells.begin(), cells.end());
     return cells.size() == names_.size() && distinct == known_names_ && std::ranges::any_of(cells, is_word);
   }
 
+  // A header has no empty cell, and none that is a sentence.
+  bool has_moved_name(const std::vector<std::string>& cells) const {
+    constexpr size_t kMostSpaces = 2;
+    bool has_moved = false;
+    for (size_t i = 0; i < cells.size(); ++i) {
+      if (cells[i].empty() || std::cmp_greater(std::ranges::count(cells[i], ' '), kMostSpaces)) return false;
+      has_moved |= known_names_.contains(cells[i]) && (i >= names_.size() || cells[i] != names_[i]);
+    }
+    return has_moved;
+  }
+
+  const bool is_strict_, refuses_long_rows_;
   const std::vector<std::string>& names_;
   const CsvDialect dialect_;
   const std::unordered_set<std::string_view> known_names_, skipped_;
@@ -401,6 +423,10 @@ class CsvReading final : public TableReading {
 
 std::unique_ptr<Operator> make_read_table(const ReadTable& spec) {
   if (spec.rows.names.empty()) return std::make_unique<JsonReading>(spec);
-  return std::make_unique<CsvReading>(spec);
+  return std::make_unique<CsvReading>(spec, false, false);
+}
+
+std::unique_ptr<Operator> make_read_table(const ReadStrictTable& spec) {
+  return std::make_unique<CsvReading>(spec, true, spec.refuses_long_rows);
 }
 }  // namespace rs
