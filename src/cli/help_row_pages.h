@@ -81,7 +81,7 @@ csv: detects the format, and --plan shows the result. These options override it:
   header=LINE|yes|none                 columns=a,b,c
   encoding=utf-8|windows-1252          quote=double|single|none
   escape=backslash|none                comment=CHARACTER|none (also for json:)
-  ragged=true                          accept rows with extra or missing cells
+  ragged=true|short                    accept uneven rows, or only short ones
   skip=N                               ignore the first N lines of each file
 
 A guess that could make the result wrong produces a warning, even with -q.
