@@ -66,6 +66,7 @@ void FollowedLog::survey() {
   const size_t before = log_.files.size();
   surveyed_ = !absl::IsUnavailable(remember_older_files(&log_, &context_));
   if (log_.files.size() != before) changed = closed_changed_ = true;
+  if (closed_path_.empty()) find_last_closed();
 }
 
 bool FollowedLog::has_read(FollowedFile& other) {

@@ -50,7 +50,8 @@ class FollowedLog {
   bool is_behind() const;         // It may have lines that have not been read.
   bool has_unread_bytes() const;  // The same, but an unfinished line or record counts too.
   void close_finished();
-  bool is_abandoned() const;  // The name has long been gone, and no file is needed any more.
+  void look_for_late_lines();  // Opens the last closed file again if it has grown. A failure is ignored.
+  bool is_abandoned() const;   // The name has long been gone, and no file is needed any more.
   std::string place(FollowedFile& file, uint64_t offset) const;
   // Whether `other` only repeats the beginning of the present file, as it does between copy and truncation.
   StatusOr<bool> is_copy_of_present(FollowedFile& other);
@@ -91,6 +92,7 @@ class FollowedLog {
   StatusOr<bool> was_rotated(FollowedFile& file);
   StatusOr<bool> hand_over(FollowedFile& file, FollowedFile& next);
   StatusOr<TailMark::Stage> compare_with_next(FollowedFile& file, FollowedFile& next);
+  void find_last_closed();
   void note_once(const std::string& text);
 
   TailContext& context_;
@@ -102,5 +104,7 @@ class FollowedLog {
   bool queue_due_ = true;                    // Files may have been rotated unseen.
   int64_t looked_ns_ = -1, opened_ns_ = -1;  // The last look, and the last one at which the name led to an open file.
   std::string last_note_;
+  std::string closed_path_;       // Of the last closed file, while it may still grow.
+  int64_t closed_looked_ns_ = 0;  // The last look at that path.
 };
 }  // namespace rs

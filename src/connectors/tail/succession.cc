@@ -1,5 +1,6 @@
 // How a log goes on from one of its files to the next.
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -201,11 +202,42 @@ void FollowedLog::close_finished() {
     log_.floor_ns = std::max(log_.floor_ns, file->mark.mtime_ns);
     changed = true;
     if (file->mark.stage == FileStage::kSucceeded) {
+      remember_path(*file);
+      closed_path_ = file->is_copy() ? "" : file->mark.path;
       remember_closed(file->mark, &log_);
       closed_changed_ = true;
     }
     file = files_.erase(file);
   }
+}
+
+// A record has no paths of closed files.
+void FollowedLog::find_last_closed() {
+  if (log_.files.empty() || !was_followed(log_.files.back())) return;
+  for (const FoundFile& file : search().rotated().value_or(std::vector<FoundFile>()))
+    if (file.stat.inode == log_.files.back().inode) closed_path_ = file.path;
+}
+
+// One of several writers may keep the old file open long after the others have moved on.
+void FollowedLog::look_for_late_lines() {
+  if (closed_path_.empty() || log_.files.empty() || queue_due_ || context_.now_ns - closed_looked_ns_ < kQuietNs)
+    return;
+  closed_looked_ns_ = context_.now_ns;
+  const TailMark& closed = log_.files.back();
+  const StatusOr<io::FileStat> named = context_.directory->stat(closed_path_);
+  if (!named.ok() || named->mtime_ns == closed.mtime_ns || named->size <= closed.size) return;
+  const std::string path = std::exchange(closed_path_, "");
+  StatusOr<std::unique_ptr<io::File>> text = context_.directory->open(path, io::OpenMode::kRead);
+  const StatusOr<io::FileStat> stat = text.ok() ? (*text)->stat() : text.status();
+  if (!stat.ok() || stat->inode != closed.inode || context_.is_open(*stat) ||
+      compare_with_mark(**text, closed).value_or(Likeness::kOther) != Likeness::kSame)
+    return;
+  FollowedFile resumed(closed);
+  if (!resumed.attach({.path = path, .stat = *stat, .text = *std::move(text)}, context_.now_ns).ok()) return;
+  resumed.queued = changed = closed_changed_ = true;
+  resumed.mark.number = context_.next_number++;
+  files_.push_front(std::move(resumed));
+  log_.files.pop_back();
 }
 
 bool FollowedLog::is_abandoned() const {

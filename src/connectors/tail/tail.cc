@@ -9,6 +9,7 @@
 #include "base/variants.h"
 #include "connectors/tail/closed_files.h"
 #include "connectors/tail/content.h"
+#include "connectors/tail/unseen_logs.h"
 #include "io/file.h"
 
 namespace rs {
@@ -163,6 +164,7 @@ Tail::Tail(const Graph& graph, const std::vector<TailEpoch>& epochs, io::Directo
     if (record->whole) marks.clear();
     for (const LogMark& log : record->logs) update_mark(log, &marks[log.name]);
     searched_ns_ = record->searched_ns;
+    was_stopped_ = true;
     if (record->whole) abandoned_log_ = record->abandoned_log;
   }
   for (const auto& [name, mark] : marks) {
@@ -193,7 +195,10 @@ Status Tail::look(int64_t now_ns, int64_t wall_ns) {
   Status status = look_at_logs();
   if (status.ok() && graph_.find_logs && now_ns >= next_search_ns_) status = search_for_logs(wall_ns);
   if (!status.ok()) return absl::IsUnavailable(status) ? Ok() : explain_file_limit(status);
-  for (auto& [name, log] : logs_) log.close_finished();
+  for (auto& [name, log] : logs_) {
+    log.close_finished();
+    log.look_for_late_lines();
+  }
   // A survey lists a directory, so the logs take turns.
   const auto due = std::ranges::find_if(logs_, [](const auto& log) { return log.second.needs_survey(); });
   if (due != logs_.end()) due->second.survey();
@@ -230,7 +235,18 @@ void Tail::warn_of_copy(FollowedLog& joined) {
   }
 }
 
+// Such a log has no file under its name. It reads its rotated files, and is forgotten unless the name returns.
+Status Tail::add_unseen_logs() {
+  for (const std::string& path : find_unseen_logs(graph_.find_logs, searched_ns_, context_.directory)) {
+    const auto [log, is_new] = logs_.try_emplace(path, LogMark{.name = path, .floor_ns = searched_ns_}, &context_);
+    if (is_new) RS_RETURN_IF_ERROR(log->second.look());
+  }
+  was_stopped_ = false;
+  return Ok();
+}
+
 Status Tail::search_for_logs(int64_t wall_ns) {
+  if (was_stopped_) RS_RETURN_IF_ERROR(add_unseen_logs());
   std::vector<std::string> paths = graph_.find_logs(*context_.directory);
   std::ranges::stable_sort(paths, {},
                            [](const std::string& path) { return path.size(); });  // Rotated names are longer.

@@ -59,6 +59,7 @@ class Tail {
   using Logs = std::map<std::string, FollowedLog>;
   std::pair<FollowedLog*, FollowedFile*> find(uint32_t file);
   Status look_at_logs();
+  Status add_unseen_logs();
   Status search_for_logs(int64_t wall_ns);
   void warn_of_copy(FollowedLog& joined);
   StatusOr<bool> may_join(const std::string& path, const io::FileStat& stat, const std::set<std::string>& suspects);
@@ -71,6 +72,7 @@ class Tail {
   uint64_t next_split_ = 0;
   int64_t next_look_ns_ = 0, next_search_ns_ = 0;
   int64_t searched_ns_ = 0;                // Wall time.
+  bool was_stopped_ = false;               // That search was made by an earlier run.
   std::set<std::string> suspects_;         // Files with rotated names that no log had claimed at the last search.
   size_t marks_until_whole_ = 0;           // So many marks may be recorded before a record has all logs again.
   std::map<uint64_t, std::string> texts_;  // Of the open epoch.
