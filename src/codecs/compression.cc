@@ -80,6 +80,15 @@ StatusOr<size_t> from_brotli(std::string_view packed, std::span<char> plain) {
   return size;
 }
 
+size_t to_zstd(std::string_view plain, bool adds_checksum, std::span<char> packed) {
+  thread_local const std::unique_ptr<ZSTD_CCtx, size_t (*)(ZSTD_CCtx*)> context(ZSTD_createCCtx(), ZSTD_freeCCtx);
+  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_compressionLevel, 1);
+  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_checksumFlag, adds_checksum ? 1 : 0);
+  const size_t size = ZSTD_compress2(context.get(), packed.data(), packed.size(), plain.data(), plain.size());
+  RS_CHECK(ZSTD_isError(size) == 0, "there is room for the block");
+  return size;
+}
+
 size_t to_deflate(std::string_view plain, bool has_header, std::span<char> packed) {
   std::vector<uint8_t> tables(ISAL_DEF_LVL2_DEFAULT);
   const auto stream = std::make_unique_for_overwrite<isal_zstream>();
@@ -121,7 +130,7 @@ StatusOr<size_t> decompress(Compression compression, std::string_view packed, st
   return packed.copy(plain.data(), plain.size());
 }
 
-void compress(Compression compression, std::string_view plain, std::string* packed) {
+void compress(Compression compression, std::string_view plain, std::string* packed, bool adds_checksum) {
   RS_CHECK(compression <= Compression::kZstd && plain.size() <= INT32_MAX, "such a block can be written");
   if (compression == Compression::kNone) {
     packed->append(plain);
@@ -134,9 +143,7 @@ void compress(Compression compression, std::string_view plain, std::string* pack
   if (compression == Compression::kSnappy) {
     RS_CHECK(snappy_compress(plain.data(), plain.size(), to, &size) == SNAPPY_OK, "there is room for the block");
   } else if (compression == Compression::kZstd) {
-    thread_local const std::unique_ptr<ZSTD_CCtx, size_t (*)(ZSTD_CCtx*)> context(ZSTD_createCCtx(), ZSTD_freeCCtx);
-    size = ZSTD_compressCCtx(context.get(), to, size, plain.data(), plain.size(), 1);
-    RS_CHECK(ZSTD_isError(size) == 0, "there is room for the block");
+    size = to_zstd(plain, adds_checksum, {to, size});
   } else {
     size = to_deflate(plain, compression == Compression::kGzip, {to, size});
   }

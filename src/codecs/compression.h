@@ -16,7 +16,8 @@ enum class Compression : uint8_t { kNone, kSnappy, kGzip, kDeflate, kZstd, kLz4,
 StatusOr<size_t> decompress(Compression compression, std::string_view packed, std::span<char> plain);
 
 // Appends to `packed`. REQUIRES: the compression is neither LZ4 nor Brotli, and `plain` has less than 2 GiB.
-void compress(Compression compression, std::string_view plain, std::string* packed);
+// `adds_checksum` applies to zstd, whose frames have an optional one.
+void compress(Compression compression, std::string_view plain, std::string* packed, bool adds_checksum = false);
 
 uint32_t crc32_of(std::string_view bytes);  // The checksum of gzip, which Parquet and Avro use too.
 }  // namespace rs::codecs

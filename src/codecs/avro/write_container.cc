@@ -110,7 +110,7 @@ class ContainerEncoder final : public FileEncoder {
   Status flush() {
     if (row_count_ > 0) {
       std::string packed;
-      compress(compression_, rows_, &packed);
+      compress(compression_, rows_, &packed, /*adds_checksum=*/true);
       if (compression_ == Compression::kSnappy) put_fixed(&packed, __builtin_bswap32(crc32_of(rows_)));
       RS_CHECK(std::max(rows_.size(), packed.size()) <= kBlockLimitBytes, "we can read each block that we write");
       put_long(std::exchange(row_count_, 0), &unwritten_);
