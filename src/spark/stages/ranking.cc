@@ -1,4 +1,5 @@
 // Translates top and dedup, which choose whole rows, into orderBy() and window functions.
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,6 +12,9 @@
 
 namespace rs::spark {
 namespace {
+constexpr std::string_view kKeepsAnyRow =
+    "on Spark, `dedup` keeps any of the rows that a key has in one batch of live input, and not always the first";
+
 class RankingTranslator {
  public:
   RankingTranslator(const std::vector<rows::Slot>& keys, const GroupContext& context, Frame* frame)
@@ -76,12 +80,23 @@ class RankingTranslator {
     return arguments;
   }
 
+  // True if the key decides the whole row, so that it does not matter which row of a key is kept.
+  bool has_only_keys(const Datum& row) const {
+    if (std::ranges::contains(keys_, group_key(row).code, &Value::code)) return true;
+    if (row.kind == Datum::Kind::kValue) return row.value.constant.has_value();
+    return !row.parts.empty() && row.objects.empty() &&
+           std::ranges::all_of(row.parts, [this](const Datum& part) { return has_only_keys(part); });
+  }
+
   Status drop_duplicates(const DedupSpec& spec) {
     RS_RETURN_IF_ERROR(put_time(context_, &frame_).status());
     if (spec.keep_last)
       return cannot_translate("a streaming query cannot tell which row of a key is the last",
                               "use a window, or: by KEY | stats arg_max(COLUMN, TIME)");
     if (frame_.phase != Frame::Phase::kFinite) RS_RETURN_IF_ERROR(keep_state(&frame_, true));
+    if (frame_.phase != Frame::Phase::kFinite && !has_only_keys(context_.slots[spec.row]) &&
+        !std::ranges::contains(frame_.stages.notes, kKeepsAnyRow))
+      frame_.stages.notes.emplace_back(kKeepsAnyRow);
     for (Value& key : keys_)
       if (!key.column) key = frame_.add_column("key", key);
     frame_.apply("dropDuplicates", {"[" + absl::StrJoin(key_arguments(), ", ") + "]"});

@@ -17,6 +17,8 @@ constexpr int64_t kMostGeneratedWindows = 120;
 constexpr const char* kNoLateRows = "on Spark, delay= has no effect on an input that ends: no row is late";
 
 constexpr const char* kNoIdleTime = "on Spark, only later rows close a window; the passing of time does not";
+constexpr const char* kDropsLateRows =
+    "on Spark, late rows are dropped, and one row with a time far ahead makes all later rows late";
 
 void add_note(const char* note, Frame* frame) {
   if (std::ranges::count(frame->stages.notes, note) == 0) frame->stages.notes.emplace_back(note);
@@ -113,6 +115,7 @@ StatusOr<Value> event_time(const Value& from, const TimeOptions& options, Frame*
     }
   }
   if (frame->phase == Frame::Phase::kFinite && options.delay_micros) add_note(kNoLateRows, frame);
+  if (frame->phase != Frame::Phase::kFinite) add_note(kDropsLateRows, frame);
   RS_ASSIGN_OR_RETURN(converted, as_dated_time(from));
   const Value time = frame->add_column(
       "event_time", call(Type::kTime, "required_time", {converted.code, python_str(from.name)}), true);

@@ -100,6 +100,12 @@ StatusOr<Value> compare_with_text(const Value& value, std::string_view sign, con
   const std::string text = constant_text(word).value_or("");
   const rows::Reading reading = rows::read_value(rows::Value::of_text(text));
   const bool by_bytes = is_untyped(value) && tests_equality(sign);
+  // $5 equals $5.00. Words such as 5xx or 1080p have a unit too, but hardly a second spelling.
+  const bool is_amount = reading.kind == ReadingKind::kNumber && !reading.unit.empty() &&
+                         (reading.unit_is_optional || reading.unit == "%");
+  if (by_bytes && is_amount)
+    return not_in_spark("the comparison with " + text, "Spark would miss other spellings of that amount",
+                        "compare amount(COLUMN) with a number, or match this spelling with `like`");
   if (by_bytes && (!rows::may_equal_other_text(reading) || reading.kind == ReadingKind::kNumber)) {
     const bool may_be_empty = value.type == Type::kCell && text.empty();
     return native(may_be_empty ? call(Type::kText, "F.coalesce", {value.argument(), word.code}) : as_text(value), sign,
