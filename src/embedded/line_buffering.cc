@@ -12,6 +12,8 @@
 
 namespace rs {
 namespace {
+constexpr char kInteractive[] = "interactive";
+
 // `awk` is a link to mawk on Debian and Ubuntu.
 bool is_mawk(const std::string& path) { return io::follow_links(path).value_or(path).ends_with("/mawk"); }
 
@@ -38,7 +40,7 @@ std::vector<std::string> with_buffering_option(std::vector<std::string> argv) {
     argv.insert(argv.begin(), file->interpreter.begin(), file->interpreter.end());
   }
   if ((is_mawk_script || is_mawk(file->path)) && !mentions_record_separator(argv))
-    argv.insert(argv.begin() + 1, {"-W", "interactive"});
+    argv.insert(argv.begin() + 1, {"-W", kInteractive});
   if (file->is_elf && file->path.ends_with("/rg")) argv.insert(argv.begin() + 1, "--line-buffered");
   // The jq of its own releases is linked statically, and so out of reach for stdbuf.
   if (file->is_elf && file->path.ends_with("/jq")) argv.insert(argv.begin() + 1, "--unbuffered");
@@ -61,5 +63,9 @@ io::ChildSpec line_buffered(io::ChildSpec command) {
   // PERL5OPT admits code only behind the name of a module; `use vars` alone does nothing.
   command.env.push_back("PERL5OPT=" + io::environment("PERL5OPT").value_or("") + " -Mvars;$|=1");
   return command;
+}
+
+bool garbles_nul_bytes(const io::ChildSpec& command, const io::ChildSpec& buffered) {
+  return std::ranges::count(buffered.argv, kInteractive) > std::ranges::count(command.argv, kInteractive);
 }
 }  // namespace rs

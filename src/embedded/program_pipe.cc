@@ -1,6 +1,7 @@
 #include "embedded/program_pipe.h"
 
 #include "absl/strings/cord.h"
+#include "base/error.h"
 #include "embedded/line_buffering.h"
 #include "engine/program/batch_process.h"
 #include "engine/program/program_error.h"
@@ -11,6 +12,11 @@ namespace rs {
 namespace {
 constexpr int64_t kFullPipeNs = 500'000;
 
+Status garbled_line(const ProgramSpec& program) {
+  return make_error(ErrorId::kProgramFailed, "`" + program.stage + "` cannot read a line that has a NUL byte",
+                    {{"why", "on live input, mawk would cut that line and join the next one to it"},
+                     {"next", "put the stage `tr -d '\\000'` before it, or use gawk"}});
+}
 }  // namespace
 
 // The half of io::File that a stream has.
@@ -29,8 +35,10 @@ class ProgramPipe::Stream : public io::File {
 
 class ProgramPipe::Input : public Stream {
  public:
-  explicit Input(io::Child* child) : child_(child) {}
+  Input(const ProgramSpec* spec, io::Child* child, bool refuses_nuls)
+      : spec_(spec), child_(child), refuses_nuls_(refuses_nuls) {}
   Status append(std::string_view bytes) override {
+    if (refuses_nuls_ && bytes.contains('\0')) return garbled_line(*spec_);
     while (!bytes.empty()) {
       RS_ASSIGN_OR_RETURN(taken, child_->write(bytes));
       bytes.remove_prefix(taken);
@@ -40,7 +48,9 @@ class ProgramPipe::Input : public Stream {
   }
 
  private:
+  const ProgramSpec* spec_;
   io::Child* child_;
+  const bool refuses_nuls_;
 };
 
 class ProgramPipe::Output : public Stream {
@@ -68,15 +78,17 @@ StatusOr<std::unique_ptr<ProgramPipe>> ProgramPipe::start(const ProgramSpec& spe
   io::ChildSpec command{.argv = spec.argv, .env = spec.env, .gnu_tool = gnu_tool_of(spec)};
   // As in a shell's pipe there are no limits unless the user sets some. The verb sort keeps to --memory.
   if ((limits.memory_bytes > 0 || limits.processes > 0) && !spec.spills) command.limits = child_limits(limits);
-  StatusOr<std::unique_ptr<io::Child>> child = children->start(line_by_line ? line_buffered(command) : command);
+  const io::ChildSpec started = line_by_line ? line_buffered(command) : command;
+  StatusOr<std::unique_ptr<io::Child>> child = children->start(started);
   if (!child.ok()) return program_not_started(spec, child.status());
-  return std::unique_ptr<ProgramPipe>(new ProgramPipe(spec, io::share_child(*std::move(child))));
+  return std::unique_ptr<ProgramPipe>(
+      new ProgramPipe(spec, io::share_child(*std::move(child)), garbles_nul_bytes(command, started)));
 }
 
-ProgramPipe::ProgramPipe(const ProgramSpec& spec, std::unique_ptr<io::Child> child)
+ProgramPipe::ProgramPipe(const ProgramSpec& spec, std::unique_ptr<io::Child> child, bool refuses_nuls)
     : spec_(spec),
       child_(std::move(child)),
-      input_(std::make_unique<Input>(child_.get())),
+      input_(std::make_unique<Input>(&spec_, child_.get(), refuses_nuls)),
       output_(std::make_unique<Output>(&spec_, child_.get())) {}
 ProgramPipe::~ProgramPipe() = default;
 

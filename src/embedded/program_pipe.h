@@ -28,7 +28,7 @@ class ProgramPipe {
   class Stream;
   class Input;
   class Output;
-  ProgramPipe(const ProgramSpec& spec, std::unique_ptr<io::Child> child);
+  ProgramPipe(const ProgramSpec& spec, std::unique_ptr<io::Child> child, bool refuses_nuls);
   ProgramSpec spec_;
   std::unique_ptr<io::Child> child_;
   std::unique_ptr<Input> input_;

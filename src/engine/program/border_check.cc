@@ -139,6 +139,13 @@ StatusOr<bool> BorderCheck::step(int64_t now_ns, std::span<char> buffer, io::Wak
 
 StatusOr<bool> BorderCheck::judge_whole(int64_t now_ns) {
   std::string output = std::exchange(output_, {});
+  if (!whole_output_ && pieces_output_) {  // The sample was repeated.
+    if (output == *pieces_output_) return true;
+    whole_output_ = std::move(output);
+    suspected_ns_ = now_ns;
+    piece_ = 0;
+    return false;
+  }
   if (!whole_output_) {
     whole_output_ = std::move(output);
     cut_sample(now_ns - started_ns_);
@@ -155,10 +162,24 @@ StatusOr<bool> BorderCheck::judge_whole(int64_t now_ns) {
 bool BorderCheck::judge_pieces() {
   RS_CHECK(whole_output_.has_value(), "the whole sample runs first");
   std::string output = std::exchange(output_, {});
+  if (output == *whole_output_ && !pieces_output_ && std::exchange(tries_repeated_lines_, false)) {
+    repeat_sample();
+    return false;
+  }
   if (output == *whole_output_ || (pieces_output_ && output != *pieces_output_)) return true;
   pieces_output_ = std::move(output);
   piece_.reset();
   return false;
+}
+
+// The output of both pieces is known, so a good program runs only once more.
+void BorderCheck::repeat_sample() {
+  const size_t half = sample_.size();
+  sample_ += std::string(sample_);
+  pieces_ = {std::string_view(sample_).substr(0, half), std::string_view(sample_).substr(half)};
+  const std::string once = std::exchange(whole_output_, std::nullopt).value();
+  pieces_output_ = once + once;
+  piece_.reset();
 }
 
 Status BorderCheck::refusal() const {

@@ -20,6 +20,9 @@ class BorderCheck {
               std::string_view output, int64_t took_ns, const ProgramLimits& limits = {});
   BorderCheck(const BorderCheck&) = delete;
 
+  // A program that passes then gets the sample twice in one batch, which exposes one that remembers what it has seen.
+  void try_repeated_lines() { tries_repeated_lines_ = true; }
+
   // True: nothing speaks against the program. False: call again at *wake. kBeyondLine: the borders change its output.
   StatusOr<bool> step(int64_t now_ns, std::span<char> buffer, io::Wake* wake);
 
@@ -27,6 +30,7 @@ class BorderCheck {
   void cut_sample(int64_t whole_ns);
   StatusOr<bool> judge_whole(int64_t now_ns);
   bool judge_pieces();
+  void repeat_sample();
   Status refusal() const;
 
   const ProgramSpec& program_;
@@ -39,7 +43,8 @@ class BorderCheck {
   std::optional<std::string> whole_output_, pieces_output_;  // of the first trial of each kind
   std::optional<size_t> piece_;                              // which one runs; none: the whole sample
   std::optional<BatchProcess> process_;
-  std::string output_;  // of the current trial
+  std::string output_;                 // of the current trial
+  bool tries_repeated_lines_ = false;  // That trial is still to come.
   int repeats_ = 0;
   int64_t started_ns_ = 0, suspected_ns_ = 0, next_start_ns_ = 0;
 };

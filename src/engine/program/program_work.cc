@@ -131,6 +131,7 @@ class ProgramWork : public StatefulOperator {
     process_.reset();
     if (needs_check(closed)) {
       check_.emplace(spec_, children_, input(), output_, clock_->now_ns() - started_ns_, policy_.limits);
+      if (policy_.tries_repeated_lines) check_->try_repeated_lines();
       check_from_lines_ = lines() < kTellingLines ? kTellingLines : UINT64_MAX;
     }
     if (!input().empty()) outage_.end();
@@ -294,6 +295,7 @@ class ProgramWork : public StatefulOperator {
 ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, ChunkRouter* router,
                              const Inbox* inbox) {
   ProgramPolicy policy{.tries_borders = graph.rules().checks_batch_borders, .limits = graph.program_limits};
+  policy.tries_repeated_lines = graph.rules().refuses_misleading_jobs;
   policy.outage = {world.retry, world.on_cluster, inbox, world.events, task};
   policy.late_rows = router;
   policy.timers_hold_time = graph.rules().holds_watermarks;

@@ -13,8 +13,9 @@
 
 namespace rs {
 struct ProgramPolicy {
-  bool tries_borders = true;  // See engine/program/border_check.h.
-  int tries = kProgramTries;  // Of a whole batch.
+  bool tries_borders = true;          // See engine/program/border_check.h.
+  bool tries_repeated_lines = false;  // See BorderCheck::try_repeated_lines().
+  int tries = kProgramTries;          // Of a whole batch.
   ProgramLimits limits = {};
   uint64_t output_bytes = UINT64_MAX;  // The most that one batch may yield.
   ChunkRouter* quarantine = nullptr;   // Takes the lines on which the program fails. Null: they fail the task.
