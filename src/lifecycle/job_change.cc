@@ -384,6 +384,14 @@ std::string replacement_text(const Stage& old, const Stage& stage) {
              : absl::StrCat(text, "; ", absl::StrJoin(added, ", "), added.size() == 1 ? " starts" : " start", " empty");
 }
 
+void warn_of_open_windows(const Stages& before, const Matches& matches, std::vector<std::string>* warnings) {
+  for (size_t i = 0; i < before.size(); ++i) {
+    const Timing* const timing = before[i].head != nullptr ? facts_of(before[i].head->fold).timing : nullptr;
+    if (timing != nullptr && timing->adds_bounds() && !is_continued(i, matches))
+      warnings->push_back("the rows in the open windows of " + before[i].text + " will be in none of its results");
+  }
+}
+
 void list_stages(const Stages& before, const Stages& after, const Matches& matches, std::vector<std::string>* lines) {
   for (size_t i = 0; i < before.size(); ++i)
     if (!is_continued(i, matches) && !before[i].identity->is_tee())
@@ -474,6 +482,7 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
   change.groups.front() = 0;
   RS_RETURN_IF_ERROR(match_sinks(before, after, &change));
   list_stages(old_stages, new_stages, change.stages, &change.lines);
+  warn_of_open_windows(old_stages, change.stages, &change.warnings);
   const auto links = [](const JobIdentity& job) {
     std::vector<std::tuple<uint32_t, uint32_t, uint32_t>> places;
     for (const StageIdentity& stage : job.stages) places.emplace_back(stage.input, stage.branch, stage.other_branch);
