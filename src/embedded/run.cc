@@ -80,6 +80,7 @@ class EmbeddedRun {
         site_.job.sink.partitions.empty())
       return finished_without_output(site_.job.sink.path);
     if (finished_) {
+      RS_RETURN_IF_ERROR(inputs_.check_unchanged_since_finish());
       RunReport report{.end = RunEnd::kAlreadyFinished,
                        .tuples_in = finished_->tuples_in,
                        .tuples_out = finished_->tuples_out,
@@ -101,8 +102,6 @@ class EmbeddedRun {
     quarantines_ = plan_.quarantines();
     has_weights_ = reads_changes(site_.job) || std::ranges::any_of(plan_.segments, weighted::has_weighted_verb);
     RS_RETURN_IF_ERROR(outputs_.lock_further(quarantines_));
-    if (!state_ && !options_.overwrite && site_.quarantine.ends_with("/rainstorm.quarantine"))
-      RS_RETURN_IF_ERROR(keep_earlier_quarantines(quarantines_, watch_, directory_.get()));
     if (resumed_) RS_RETURN_IF_ERROR(adds_quarantine_ ? record_quarantine() : record_line_limit());
     if (resumed_ && !next_) RS_RETURN_IF_ERROR(record_reworded_query());
     if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_, directory_.get()));
@@ -688,6 +687,7 @@ class EmbeddedRun {
     set_up_live_programs(options_, site_, plan_, &world);
     if (!state_) {  // The marks of an earlier job must not hide the lines of this one, whenever it is killed.
       world.before_publishing = [this] {
+        if (!options_.overwrite) keep_earlier_quarantines(quarantines_, site_, watch_, directory_.get());
         for (const std::string& path : quarantines_) directory_->remove(ledger_path(path)).IgnoreError();
       };
     }
@@ -717,10 +717,9 @@ class EmbeddedRun {
     if (!report.ok()) return report.status();
     report->signal = report->end == RunEnd::kStopped ? io::last_signal() : 0;
     if (job.published()) RS_RETURN_IF_ERROR(begin_ledgers(true));
-    if (state_ && report->end == RunEnd::kFinished && options_.view_directory.empty()) {
+    if (state_ && report->end == RunEnd::kFinished && options_.view_directory.empty())
       RS_RETURN_IF_ERROR(
           state_->save_finished({report->tuples_in, report->tuples_out, report->bytes_in, report->quarantined}));
-    }
     return report;
   }
 

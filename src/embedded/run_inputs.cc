@@ -203,6 +203,23 @@ Status RunInputs::compare_with_record() {
   return Ok();
 }
 
+Status RunInputs::check_unchanged_since_finish() const {
+  for (size_t input = 0; input < count(); ++input) {
+    if (!has_fixed_local_files(input)) continue;
+    for (const InputFile& file : record_.input(input).files) {
+      const InputChange change = change_of_input(file, &deps_.directory);
+      if (change == InputChange::kNone) continue;
+      const std::string what = absl::StrCat(file.path, change == InputChange::kCertain ? " has" : " may have",
+                                            " changed since the job read it, and the job has already finished");
+      if (change == InputChange::kCertain && deps_.site.job.rules().guards_external_data)
+        return make_error(ErrorId::kInputChanged, what,
+                          {{"next", "add --fresh to run the job again, or choose another --state and output"}});
+      if (deps_.watch.warn) deps_.watch.warn(what);
+    }
+  }
+  return Ok();
+}
+
 bool RunInputs::reads_pipe() const {
   for (size_t input = 0; input < std::min(count(), record_.joined.size() + 1); ++input)
     if (source(input).is_stdin() && record_.input(input).files.empty()) return true;

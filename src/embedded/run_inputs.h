@@ -59,6 +59,9 @@ class RunInputs {
   Status complete_record(const JobSpec& job);  // At the first start of a state. `job` has its tables.
   // At a later start: finds renamed files, warns of grown ones, and refuses another file on standard input.
   Status compare_with_record();
+  // After that, for a finished job: its result must not pass for that of files with another content. Removed files
+  // are accepted. Errors: kInputChanged.
+  Status check_unchanged_since_finish() const;
   bool reads_pipe() const;                           // An input cannot be read twice.
   Status find_dates(int64_t wall_ns, JobSpec* job);  // Only for the first start.
 

@@ -4,13 +4,19 @@
 #include "base/error.h"
 
 namespace rs {
-Status keep_earlier_quarantines(const std::vector<std::string>& paths, const RunWatch& watch,
-                                io::Directory* directory) {
+void keep_earlier_quarantines(const std::vector<std::string>& paths, const RunSite& site, const RunWatch& watch,
+                              io::Directory* directory) {
+  if (site.quarantine.empty()) return;  // The job keeps only late rows.
+  const std::string replaced = site.job.sink.partitions.empty() ? site.last_file() : "";
   for (const std::string& path : paths) {
-    RS_ASSIGN_OR_RETURN(aside, set_waiting_lines_aside(path, directory));
-    if (!aside.empty() && watch.note) watch.note("lines quarantined by an earlier run were moved to " + aside);
+    const DlqJob earlier = job_in(read_ledger(path, directory).value_or(std::vector<DlqRecord>()));
+    if (!replaced.empty() && earlier.output == replaced) continue;
+    const StatusOr<std::string> aside = set_waiting_lines_aside(path, directory);
+    if (!aside.ok() && watch.warn)
+      watch.warn("could not keep the lines that wait in " + path + ": " + report_of(aside.status()).message);
+    if (aside.ok() && !aside->empty() && watch.note)
+      watch.note("lines quarantined by an earlier run were moved to " + *aside);
   }
-  return Ok();
 }
 
 Status begin_ledgers(const std::vector<std::string>& paths, DlqJob job, bool finished, io::Directory* directory) {

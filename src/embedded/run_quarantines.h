@@ -5,11 +5,13 @@
 
 #include "embedded/dlq_ledger.h"
 #include "embedded/run.h"
+#include "embedded/run_site.h"
 
 namespace rs {
-// A quarantine is replaced like the output that it belongs to. But all jobs without an output file share one name, and
-// what they read from a stream exists nowhere else, so such a quarantine is renamed if lines wait in it.
-Status keep_earlier_quarantines(const std::vector<std::string>& paths, const RunWatch& watch, io::Directory* directory);
+// A quarantine is replaced together with the output file that it belongs to. Any other output still lacks the lines
+// that wait in it, so its quarantine is renamed, just before the new one takes its name.
+void keep_earlier_quarantines(const std::vector<std::string>& paths, const RunSite& site, const RunWatch& watch,
+                              io::Directory* directory);
 
 // Leaves beside each quarantine what `rainstorm dlq` needs to know of the job.
 Status begin_ledgers(const std::vector<std::string>& paths, DlqJob job, bool finished, io::Directory* directory);

@@ -250,6 +250,7 @@ class DlqCommand {
           JsonObject().number("replayed", sent + entries.size()).number("tuples_out", sent + made).str() + "\n");
     tell("replayed " + count_of(entries.size(), "line", "lines") +
          (prints() ? "" : "; " + grouped(made) + " appended to " + output_));
+    if (!entries.empty() && !command_.through.empty()) warn_of_printed_result(entries, made);
     if (entries.empty() && !prints()) name_printed_lines();
     return Ok();
   }
@@ -278,7 +279,8 @@ class DlqCommand {
       RS_RETURN_IF_ERROR(leave_rows(may_replace_other_key, "whose key the table takes for another",
                                     "correct the type of the key, and name the rows: rainstorm dlq replay", &rejected,
                                     entries->empty()));
-      RS_RETURN_IF_ERROR(leave_rows(is_rejected_upsert, "that the job may since have replaced or deleted",
+      const auto may_be_stale = repeats_keys(job_) ? has_sink_key : is_rejected_upsert;
+      RS_RETURN_IF_ERROR(leave_rows(may_be_stale, "that the job may since have replaced or deleted",
                                     "name those that are still current: rainstorm dlq replay", &rejected,
                                     entries->empty()));
     }
@@ -356,6 +358,16 @@ class DlqCommand {
                       {{"next", absl::StrCat("rainstorm dlq replay ", name_,
                                              " --through 'STAGE | ...' prints their own result; for a complete one, "
                                              "run the job again with a longer delay=")}});
+  }
+
+  // The lines no longer wait, although the job's output has not got them.
+  void warn_of_printed_result(const DlqEntries& entries, uint64_t made) const {
+    if (made > 0 && job_.sink.is_stdout()) return;
+    tell(absl::StrCat(
+        "note: ",
+        made == 0 ? "the stages of --through gave no result, so nothing was" : "the result was only printed, and not",
+        " added to the job's output; rainstorm dlq ls --all ", name_, " still lists ",
+        entries.size() == 1 ? "the line" : "the lines"));
   }
 
   void name_printed_lines() const {

@@ -66,6 +66,17 @@ bool may_replace_other_key(const QuarantineRow& row) {
 
 bool is_rejected_upsert(const QuarantineRow& row) { return row.sink_key && row.reason.starts_with(kRejectedUpsert); }
 
+bool repeats_keys(const JobSpec& job) {
+  const auto makes_keys_unique = [](const StageSpec& stage) {
+    return stage.type() == VerbType::kWindow || stage.type() == VerbType::kDedup;
+  };
+  return job.sink.connector().takes_rows && job.unbounded() && std::ranges::none_of(job.stages, makes_keys_unique);
+}
+
+bool has_sink_key(const QuarantineRow& row) {
+  return is_rejected_upsert(row) || (row.sink_key && !row.sink_key->empty());
+}
+
 bool is_rejected_deletion(const QuarantineRow& row) {
   return row.sink_key && row.reason.starts_with(kRejectedDeletion);
 }

@@ -20,6 +20,10 @@ bool may_replace_other_key(const QuarantineRow& row);
 
 // True for a row of a changing result, which a later change of its key may have overtaken.
 bool is_rejected_upsert(const QuarantineRow& row);
+// True if a job writes endless rows to a table, and no window or `dedup` makes their keys unique. Any row with a key
+// may then have been overtaken too.
+bool repeats_keys(const JobSpec& job);
+bool has_sink_key(const QuarantineRow& row);          // Also true for each upsert.
 bool is_rejected_deletion(const QuarantineRow& row);  // No replay may write such a row.
 
 // True if such a job has failed on one of its rows, which proves that it has committed none.

@@ -51,4 +51,16 @@ void recognize_inputs(std::vector<InputFile>* files, io::Directory* directory) {
     then.mtime_ns = now->mtime_ns;
   }
 }
+
+InputChange change_of_input(const InputFile& file, io::Directory* directory) {
+  const io::FileStat& then = file.at_start;
+  const StatusOr<io::FileStat> now = directory->stat(file.path);
+  if (!now.ok() || now->type != io::FileStat::Type::kRegular) return InputChange::kNone;
+  if (now->size < then.size) return InputChange::kCertain;
+  const bool is_recognized = now->inode == then.inode && now->mtime_ns == then.mtime_ns;
+  if (is_recognized) return InputChange::kNone;
+  if (file.head_bytes > 0 && digest_of(file, directory).value_or(file.head_crc) != file.head_crc)
+    return InputChange::kCertain;
+  return now->size == then.size && file.head_bytes != then.size ? InputChange::kPossible : InputChange::kNone;
+}
 }  // namespace rs

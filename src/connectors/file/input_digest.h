@@ -16,4 +16,9 @@ Status digest_inputs(std::vector<InputFile>* files, io::Directory* directory, ui
 // Gives each file that still has its content the inode and time it has now. Samples suffice only if the time is
 // unchanged. Other files stay as recorded, so SplitReader::unchanged() refuses them if they are needed.
 void recognize_inputs(std::vector<InputFile>* files, io::Directory* directory);
+
+// After recognize_inputs(): whether the bytes that the job reads of a file have changed. A file that has only grown, or
+// is gone, has not. The change is possible if the file has a new time, and its samples are the same.
+enum class InputChange { kNone, kPossible, kCertain };
+InputChange change_of_input(const InputFile& file, io::Directory* directory);
 }  // namespace rs
