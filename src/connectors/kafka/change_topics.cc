@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/time.h"
 #include "connectors/changes.h"
 #include "connectors/kafka/line_format.h"
 
@@ -133,6 +134,26 @@ Status check_change_topic(KafkaCluster& cluster, const ExternalEnd& source, cons
       ErrorId::kServerUnfit, "the changes of one key may lie in several partitions of " + cluster.name_of(topic),
       {{"why", "its oldest messages are not in the partitions of their keys, as after partitions have been added"},
        {"next", "write the table to a new topic; if its producer has a partitioner of its own, add from=oldest"}});
+}
+
+StatusOr<std::string> warning_of_tombstones(KafkaCluster& cluster, const KafkaOffsets& positions, int64_t wall_ns) {
+  std::map<std::string, std::vector<KafkaPartition>> topics;
+  for (const auto& [partition, offset] : positions) topics[partition.topic].push_back(partition);
+  for (const auto& [topic, partitions] : topics) {
+    const StatusOr<KafkaTopicRules> rules = cluster.ask(&KafkaAdmin::rules, topic);
+    if (is_outage(rules.status())) return rules.status();
+    const int64_t since_ms = rules.ok() && rules->compacts ? wall_ns / kMillisecond - rules->tombstone_ms : 0;
+    if (since_ms <= 0 || rules->tombstone_ms == 0) continue;
+    RS_ASSIGN_OR_RETURN(ends, cluster.ask(&KafkaAdmin::offsets, partitions, KafkaAdmin::kStableEnd));
+    RS_ASSIGN_OR_RETURN(recent, cluster.ask(&KafkaAdmin::offsets, partitions, since_ms));
+    for (const auto& [partition, offset] : recent) {
+      if (positions.at(partition) >= (offset < 0 ? ends.at(partition) : offset)) continue;
+      return cluster.name_of(topic) +
+             " has unread changes that are older than its delete.retention.ms, so compaction may have removed "
+             "tombstones, whose rows the job then keeps; to be sure of the result, start over with --fresh";
+    }
+  }
+  return std::string();
 }
 
 Status kafka_keys_moved(const std::string& topic) {

@@ -19,5 +19,9 @@ Status check_change_settings(const ExternalEnd& source);  // Errors: kBadSource.
 Status check_change_topic(KafkaCluster& cluster, const ExternalEnd& source, const std::string& topic,
                           const KafkaExtent& extent);
 
+// It blocks. Returns a warning if a partition of a compacted topic has an unread message that is older than a tombstone
+// must be kept, and else the empty text. `positions` are those of partitions that the job has read before.
+StatusOr<std::string> warning_of_tombstones(KafkaCluster& cluster, const KafkaOffsets& positions, int64_t wall_ns);
+
 Status kafka_keys_moved(const std::string& topic);  // kServerUnfit, for a topic that has gained partitions.
 }  // namespace rs

@@ -74,6 +74,7 @@ struct KafkaNewTopic {
 struct KafkaTopicRules {
   bool compacts = false, deletes = false;  // Its cleanup.policy.
   uint32_t max_message_bytes = 0;
+  int64_t tombstone_ms = 0;  // Its delete.retention.ms.
 };
 
 struct KafkaPartition {

@@ -67,6 +67,7 @@ StatusOr<KafkaFetched> KafkaFetcher::fetch(bool seeks_topics) {
     RS_CHECK(partition.next >= known->second, "a partition never goes back");
     if (is_new || partition.next > known->second) known->second = fetched_.offsets[number] = partition.next;
   }
+  start_wall_ns_.reset();
   warns_ &= fetched_.warning.empty();
   if (fetched_.warning.empty()) fetched_.warning = maker_.take_warning();
   return std::move(fetched_);
@@ -76,6 +77,7 @@ Status KafkaFetcher::read(bool seeks_topics) {
   // No consumer starts while the registry is away, because an empty poll would look like the end of the outage.
   RS_RETURN_IF_ERROR(maker_.refresh());
   const bool is_first = consumer_ == nullptr;
+  if (start_wall_ns_) check_tombstones();
   RS_RETURN_IF_ERROR(start_partitions());
   if (const Status polled = consumer_->poll(this); !polled.ok()) return explain_failed_poll(polled);
   RS_RETURN_IF_ERROR(failure_);
@@ -95,6 +97,18 @@ Status KafkaFetcher::explain_failed_poll(const Status& failure) {
   forget_reading();
   const Status checked = check_topics(false);
   return is_outage(checked) || (checked.ok() && !fetched_.changes) ? failure : checked;
+}
+
+// A failure is left to the reading, which meets it too and can explain it. The check is then repeated.
+void KafkaFetcher::check_tombstones() {
+  const KafkaCatalog& catalog = reading_.catalog;
+  KafkaOffsets positions;
+  for (const auto& [number, offset] : returned_) {
+    const auto& listed = catalog.partitions().at(number);
+    if (offset > listed.begin && offset < listed.end && !catalog.is_gone(number))
+      positions[catalog.address_of(number)] = offset;
+  }
+  fetched_.warning = warning_of_tombstones(cluster_, positions, start_wall_ns_.value()).value_or("");
 }
 
 Status KafkaFetcher::start_partitions() {

@@ -35,7 +35,7 @@ struct KafkaFetched {
   std::set<uint32_t> exhausted = {};         // Partitions that had no further readable message.
   std::vector<std::string> skipped = {};     // For the user: the ranges and the topics that were missing.
   std::optional<KafkaChanges> changes = {};  // All changes of the catalog, if there are new ones.
-  std::string warning = {};                  // For the user, if binary messages are read as text.
+  std::string warning = {};                  // For the user, as when binary messages are read as text.
 };
 
 // Errors: kSourceVanished, and those of the clients. After kServerAway a call can be repeated.
@@ -43,6 +43,8 @@ class KafkaFetcher final : KafkaConsumer::Events {
  public:
   KafkaFetcher(const ExternalEnd& end, const ExternalAccess& access, KafkaReading reading, OffsetsByNumber offsets,
                const WriterSchemas& known);
+  // The first fetch then warns if the job is so far behind that it may have missed tombstones.
+  void check_tombstones_at(int64_t wall_ns) { start_wall_ns_ = wall_ns; }
   StatusOr<KafkaFetched> fetch(bool seeks_topics);  // Returns what has arrived, or nothing after a short wait.
 
  private:
@@ -64,6 +66,7 @@ class KafkaFetcher final : KafkaConsumer::Events {
   void forget_reading();
   Status read(bool seeks_topics);
   Status explain_failed_poll(const Status& failure);
+  void check_tombstones();
   Status start_partitions();
   Status check_topics(bool seeks_topics);
   void skip_topic(uint32_t topic);
@@ -83,6 +86,7 @@ class KafkaFetcher final : KafkaConsumer::Events {
   uint64_t text_messages_ = 0;
   bool warns_;  // The job reads text, and no warning has been returned yet.
   int polls_until_check_ = 0;
+  std::optional<int64_t> start_wall_ns_;  // Set until a fetch has checked for missed tombstones.
 };
 
 // Names the messages of a partition from `first` to before `end` for the user.

@@ -107,6 +107,7 @@ Status KafkaSource::restore(std::span<const LoggedSource> records) {
   }
   measure_backlog();
   auto fetcher = std::make_unique<KafkaFetcher>(end_, access_, reading_, std::move(offsets), splits_.schemas());
+  if (reading_.format.has_changes) fetcher->check_tombstones_at(context_.clock->wall_ns());
   queue_.emplace(access_.threads, "kafka-fetch", std::move(fetcher), context_.woken);
   return Ok();
 }

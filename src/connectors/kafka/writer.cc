@@ -64,6 +64,11 @@ Status KafkaWriter::check_topics() {
   const StatusOr<KafkaTopicRules> rules = cluster_.ask(&KafkaAdmin::rules, cluster_.topic());
   if (is_outage(rules.status()) || (rules.ok() && !rules->compacts)) return rules.status();
   maker_->include_window();
+  if (rules.ok())
+    notes_.push_back(
+        "topic " + cluster_.topic() +
+        " has become a compacted one, so the keys now include their window; of the results that were written before, "
+        "compaction keeps only the last of each key");
   // The open transaction has keys without the window, so it is sent again as after an outage.
   return producer_ ? make_error(ErrorId::kServerAway, "the topic has become a compacted one") : Ok();
 }

@@ -188,6 +188,7 @@ class RdAdmin final : public KafkaAdmin {
       if (value == nullptr) continue;
       if (name == "max.message.bytes" && !absl::SimpleAtoi(value, &rules.max_message_bytes))
         rules.max_message_bytes = 0;
+      if (name == "delete.retention.ms" && !absl::SimpleAtoi(value, &rules.tombstone_ms)) rules.tombstone_ms = 0;
       if (name != "cleanup.policy") continue;
       rules.compacts = absl::StrContains(value, "compact");
       rules.deletes = absl::StrContains(value, "delete");
