@@ -64,10 +64,12 @@ std::string without_own_scheme(const std::string& value, const std::string& befo
   const size_t slashes = value.find("://");
   if (slashes == std::string::npos) return value;
   const std::string scheme = value.substr(0, slashes);
-  const SinkConnector* sink = find_sink(scheme == "postgresql" ? "postgres" : scheme);
-  const bool repeats = sink != nullptr && sink->location == Location::kExternal &&
-                       before.ends_with(absl::StrCat(std::string(sink->scheme), ":"));
-  return repeats ? value.substr(slashes + 1) : value;
+  const auto repeats = [&before](const auto* connector) {
+    return connector != nullptr && connector->location == Location::kExternal &&
+           before.ends_with(std::string(connector->scheme) + ":");
+  };
+  const std::string known = scheme == "postgresql" ? "postgres" : scheme;
+  return repeats(find_sink(known)) || repeats(find_source(known)) ? value.substr(slashes + 1) : value;
 }
 
 class JobFileReader {
