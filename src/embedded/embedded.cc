@@ -401,7 +401,8 @@ void EmbeddedJob::end_segment(size_t last) {
 
 // Refused lines first: whoever sees the result finds beside it what is missing there.
 void EmbeddedJob::finish() {
-  if (world_.before_publishing) world_.before_publishing();
+  if (const Status ready = world_.before_publishing ? world_.before_publishing() : Ok(); !ready.ok())
+    return fail(ready);
   for (const bool refused : {true, false}) {
     for (const auto& segment : segments_) {
       for (const auto& task : segment->tasks()) {

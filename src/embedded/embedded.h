@@ -40,7 +40,7 @@ struct EmbeddedWorld {
   std::function<int()> signals;    // how many INT or TERM came so far
   // Set if the job may wait long between two writes to standard output. Returns true once nobody reads that.
   std::function<bool()> has_reader_left = nullptr;
-  std::function<void()> before_publishing = nullptr;  // Called before the job's files take their names.
+  std::function<Status()> before_publishing = nullptr;  // Called before the job's files take their names.
   ClusterAccess cluster = {};
   RetryTime retry = {};
   const JobSpec* job = nullptr;  // For RunWatch::inspect.

@@ -687,8 +687,7 @@ class EmbeddedRun {
     set_up_live_programs(options_, site_, plan_, &world);
     if (!state_) {  // The marks of an earlier job must not hide the lines of this one, whenever it is killed.
       world.before_publishing = [this] {
-        if (!options_.overwrite) keep_earlier_quarantines(quarantines_, site_, watch_, directory_.get());
-        for (const std::string& path : quarantines_) directory_->remove(ledger_path(path)).IgnoreError();
+        return retire_earlier_quarantines(quarantines_, site_, options_.overwrite, watch_, directory_.get());
       };
     }
     const auto devices = open_devices(plan_.segments.back(), &world);

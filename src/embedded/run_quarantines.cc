@@ -4,19 +4,18 @@
 #include "base/error.h"
 
 namespace rs {
-void keep_earlier_quarantines(const std::vector<std::string>& paths, const RunSite& site, const RunWatch& watch,
-                              io::Directory* directory) {
-  if (site.quarantine.empty()) return;  // The job keeps only late rows.
+Status retire_earlier_quarantines(const std::vector<std::string>& paths, const RunSite& site, bool overwrites,
+                                  const RunWatch& watch, io::Directory* directory) {
+  const bool keeps_lines = !overwrites && !site.quarantine.empty();  // Without that name, the job keeps only late rows.
   const std::string replaced = site.job.sink.partitions.empty() ? site.last_file() : "";
   for (const std::string& path : paths) {
     const DlqJob earlier = job_in(read_ledger(path, directory).value_or(std::vector<DlqRecord>()));
-    if (!replaced.empty() && earlier.output == replaced) continue;
-    const StatusOr<std::string> aside = set_waiting_lines_aside(path, directory);
-    if (!aside.ok() && watch.warn)
-      watch.warn("could not keep the lines that wait in " + path + ": " + report_of(aside.status()).message);
-    if (aside.ok() && !aside->empty() && watch.note)
-      watch.note("lines quarantined by an earlier run were moved to " + *aside);
+    if (!keeps_lines || (!replaced.empty() && earlier.output == replaced)) continue;
+    RS_ASSIGN_OR_RETURN(aside, set_waiting_lines_aside(path, directory));
+    if (!aside.empty() && watch.note) watch.note("lines quarantined by an earlier run were moved to " + aside);
   }
+  for (const std::string& path : paths) directory->remove(ledger_path(path)).IgnoreError();
+  return Ok();
 }
 
 Status begin_ledgers(const std::vector<std::string>& paths, DlqJob job, bool finished, io::Directory* directory) {

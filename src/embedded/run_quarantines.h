@@ -9,9 +9,10 @@
 
 namespace rs {
 // A quarantine is replaced together with the output file that it belongs to. Any other output still lacks the lines
-// that wait in it, so its quarantine is renamed, just before the new one takes its name.
-void keep_earlier_quarantines(const std::vector<std::string>& paths, const RunSite& site, const RunWatch& watch,
-                              io::Directory* directory);
+// that wait in it, so its quarantine is renamed, just before the new one takes its name, unless `overwrites` is set.
+// The ledgers of the replaced ones are removed.
+Status retire_earlier_quarantines(const std::vector<std::string>& paths, const RunSite& site, bool overwrites,
+                                  const RunWatch& watch, io::Directory* directory);
 
 // Leaves beside each quarantine what `rainstorm dlq` needs to know of the job.
 Status begin_ledgers(const std::vector<std::string>& paths, DlqJob job, bool finished, io::Directory* directory);

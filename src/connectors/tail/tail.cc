@@ -235,18 +235,18 @@ void Tail::warn_of_copy(FollowedLog& joined) {
   }
 }
 
-// Such a log has no file under its name. It reads its rotated files, and is forgotten unless the name returns.
-Status Tail::add_unseen_logs() {
-  for (const std::string& path : find_unseen_logs(graph_.find_logs, searched_ns_, context_.directory)) {
-    const auto [log, is_new] = logs_.try_emplace(path, LogMark{.name = path, .floor_ns = searched_ns_}, &context_);
-    if (is_new) RS_RETURN_IF_ERROR(log->second.look());
-  }
+// The job does not read these files, because it may have done so under a name that it has since forgotten.
+void Tail::warn_of_unseen_logs() {
+  for (const std::string& path : find_unseen_logs(graph_.find_logs, searched_ns_, context_.directory))
+    if (!logs_.contains(path) && context_.note)
+      context_.note(path +
+                    " does not exist, but has rotated files that were written while the job was stopped; unless they "
+                    "come from a log that the job follows, it has not read their lines");
   was_stopped_ = false;
-  return Ok();
 }
 
 Status Tail::search_for_logs(int64_t wall_ns) {
-  if (was_stopped_) RS_RETURN_IF_ERROR(add_unseen_logs());
+  if (was_stopped_) warn_of_unseen_logs();
   std::vector<std::string> paths = graph_.find_logs(*context_.directory);
   std::ranges::stable_sort(paths, {},
                            [](const std::string& path) { return path.size(); });  // Rotated names are longer.

@@ -59,7 +59,7 @@ class Tail {
   using Logs = std::map<std::string, FollowedLog>;
   std::pair<FollowedLog*, FollowedFile*> find(uint32_t file);
   Status look_at_logs();
-  Status add_unseen_logs();
+  void warn_of_unseen_logs();
   Status search_for_logs(int64_t wall_ns);
   void warn_of_copy(FollowedLog& joined);
   StatusOr<bool> may_join(const std::string& path, const io::FileStat& stat, const std::set<std::string>& suspects);

@@ -115,7 +115,8 @@ class ExternalRecognizer final : public TableInspector {
     if (lacks_header && error_id(table.status()) == ErrorId::kTableUnclear)
       return vanished.ok() || alone_.source.unbounded() ? external_table_is_empty(alone_.source) : vanished;
     RS_RETURN_IF_ERROR(table.status());
-    table->has_all_names &= count == kept.size() && vanished.ok();
+    // In a ragged table, the flag stands for ragged=short (short_rows.h), which no sample changes.
+    table->has_all_names &= table->ragged || (count == kept.size() && vanished.ok());
     std::vector<std::string> paths;
     for (const size_t file : kept) paths.push_back(files.names[file]);
     add_directory_columns(alone_, paths, &*table);
