@@ -396,10 +396,11 @@ class CsvReading final : public TableReading {
     return cells.size() == names_.size() && distinct == known_names_ && std::ranges::any_of(cells, is_word);
   }
 
-  // With two columns, a changed header often keeps only one name. A header has no empty cell, and no sentence.
+  // With two columns, a changed header often keeps only one name. A header has no empty cell, no sentence, and no name
+  // twice.
   bool has_moved_name(const std::vector<std::string>& cells) const {
     constexpr size_t kMostSpaces = 2;
-    if (names_.size() != 2) return false;
+    if (names_.size() != 2 || std::ranges::adjacent_find(cells) != cells.end()) return false;
     bool has_moved = false;
     for (size_t i = 0; i < cells.size(); ++i) {
       if (cells[i].empty() || std::cmp_greater(std::ranges::count(cells[i], ' '), kMostSpaces)) return false;
