@@ -57,6 +57,8 @@ class ContainerEncoder final : public FileEncoder {
     return flush();
   }
 
+  void add_checksums() { adds_checksums_ = true; }  // To the blocks in zstd.
+
  private:
   static constexpr size_t kBlockBytes = 128u << 10;
 
@@ -110,7 +112,7 @@ class ContainerEncoder final : public FileEncoder {
   Status flush() {
     if (row_count_ > 0) {
       std::string packed;
-      compress(compression_, rows_, &packed, /*adds_checksum=*/true);
+      compress(compression_, rows_, &packed, adds_checksums_);
       if (compression_ == Compression::kSnappy) put_fixed(&packed, __builtin_bswap32(crc32_of(rows_)));
       RS_CHECK(std::max(rows_.size(), packed.size()) <= kBlockLimitBytes, "we can read each block that we write");
       put_long(std::exchange(row_count_, 0), &unwritten_);
@@ -132,6 +134,7 @@ class ContainerEncoder final : public FileEncoder {
   int64_t row_count_ = 0;
   Encoder encoder_{Rounding::kAllowed, true};  // It must take each row that the check of types= has accepted.
   JsonLevels json_;
+  bool adds_checksums_ = false;
 };
 
 StatusOr<std::unique_ptr<FileEncoder>> open_with_naming(FieldNaming naming, const DataType& columns,
@@ -141,7 +144,10 @@ StatusOr<std::unique_ptr<FileEncoder>> open_with_naming(FieldNaming naming, cons
     return absl::InvalidArgumentError("Avro has no compression " + std::string(compression));
   RS_ASSIGN_OR_RETURN(text, schema_for(columns, naming));
   RS_ASSIGN_OR_RETURN(schema, parse({.text = text, .options = {.has_all_types = true}}));
-  return std::make_unique<ContainerEncoder>(columns, std::move(schema), text, *codec, std::move(output));
+  auto encoder = std::make_unique<ContainerEncoder>(columns, std::move(schema), text, *codec, std::move(output));
+  // The earlier naming is that of released jobs, whose files keep their bytes.
+  if (naming == FieldNaming::kValidFirst) encoder->add_checksums();
+  return encoder;
 }
 }  // namespace
 
