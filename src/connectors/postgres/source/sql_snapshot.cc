@@ -122,7 +122,7 @@ StatusOr<Copied> SqlSnapshot::next_row(Cells* row) {
   RS_RETURN_IF_ERROR(status_of_copy(data.error));
   if (data.has_ended) return Copied::kEnd;
   if (data.bytes.empty()) return Copied::kNothing;
-  if (decode_copy_row(&buffer_.assign(data.bytes), row) && row->size() == width_) return Copied::kRow;
+  if (decode_copy_row(&buffer_.assign(data.bytes), row) && (width_ == 0 || row->size() == width_)) return Copied::kRow;
   return make_error(ErrorId::kServerRefused, "PostgreSQL sent a malformed row of " + copied_);
 }
 

@@ -47,7 +47,7 @@ class SqlSnapshot final : public Snapshot {
   std::string copied_;       // It names the table whose rows are being sent.
   uint32_t reader_pid_ = 0;  // It is zero until the transaction has begun.
   bool is_creating_slot_ = false, awaits_first_row_ = false, can_watch_ = true;
-  size_t width_ = 0;  // Of the rows that are being copied.
+  size_t width_ = 0;  // Of the rows that are being copied. It is zero if the caller has named no columns.
   std::string buffer_;
 };
 }  // namespace rs::postgres
