@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(rainstorm VERSION 0.5.0 LANGUAGES CXX)
+project(rainstorm VERSION 0.6.0 LANGUAGES CXX)
 
 include(cmake/settings.cmake)
 include(cmake/module.cmake)
