@@ -27,6 +27,10 @@ class EventWriter final : public ChangeWriter {
   void begin_copy(size_t index, Lsn snapshot, bool is_first) override {
     const FollowedTable& followed = tables_[index];
     if (is_first && !followed.has_rows) return;
+    const SourceInput& input = tables_.input_of(index);
+    if (followed.has_rows && input.table.capture.rows_for == RowsFor::kDebezium && !input.replays_partitions)
+      tables_.note("Debezium's format cannot tell consumers which rows " + followed.table.text() +
+                   " has lost, so they keep those; with replay=partition, the job sends a truncation before the rows");
     line_.clear();
     copy_format(index).put({.operation = "reset", .place = place_of(snapshot), .record = snapshot}, &line_);
     builder_.add(followed.place, line_);

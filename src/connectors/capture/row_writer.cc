@@ -171,10 +171,10 @@ class RowWriter final : public ChangeWriter {
       lines_ = kClearLine;
       if (!planned.capture.is_pattern && add_time(table, commit)) builder_.add(tables_[table].place, lines_);
     } else {
-      return make_error(
-          ErrorId::kTableChanged, planned.text() + " was truncated",
-          {{"note", "an update that adds truncate=delete after the URL lets the job delete all rows, and continue"},
-           {"next", kStartOver}});
+      return make_error(ErrorId::kTableChanged, planned.text() + " was truncated",
+                        {{"next", absl::StrCat("add truncate=delete after the URL with --update or `rainstorm update`, "
+                                               "so that the job deletes all rows and continues; or ",
+                                               kStartOver)}});
     }
     return Ok();
   }
