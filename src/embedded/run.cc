@@ -119,7 +119,9 @@ class EmbeddedRun {
       RS_RETURN_IF_ERROR(begin_ledgers(false));
     }
     StatusOr<RunReport> report = execute();
-    close_writers(report.ok() && report->end == RunEnd::kFinished);
+    const bool is_finished = report.ok() && report->end == RunEnd::kFinished;
+    close_writers(is_finished);
+    if (is_finished) inputs_.warn_of_totals();
     return report;
   }
 

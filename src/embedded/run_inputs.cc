@@ -10,6 +10,8 @@
 #include "codecs/packed_file.h"
 #include "connectors/file/input_digest.h"
 #include "embedded/run_table.h"
+#include "embedded/state_folder.h"
+#include "embedded/text_end.h"
 #include "format/file_view.h"
 #include "format/table/record_view.h"
 #include "io/real/real.h"
@@ -21,6 +23,7 @@
 #include "plan/bind/inputs.h"
 #include "plan/bind/pending_time.h"
 #include "plan/sample/avro_tables.h"
+#include "plan/sample/doubtful_rows.h"
 #include "plan/stored/stored_plan.h"
 #include "plan/syntax/job_text.h"
 
@@ -43,15 +46,35 @@ Status RunInputs::sample_stdin() {
     const bool is_piped = source(input).is_stdin() && deps_.site.listed[input].files.empty();
     if (source(input).format == TableFormat::kNone || !is_piped) continue;
     RS_CHECK(!stdin_sample_, "a job reads standard input once");
-    const std::string reading =
-        deps_.options.state ? avro_reading_of_resent_pipe(source(input)) : avro_reading(source(input), job.rules());
+    const std::string reading = may_have_earlier_rules() ? avro_reading_of_resent_pipe(source(input))
+                                                         : reading_of_pipe(source(input), job.rules());
     if (!reading.empty()) stdin_ = as_text(io::std_in(), "standard input", "FILE", &stdin_schema_, reading);
     RS_ASSIGN_OR_RETURN(sample, take_sample(*stdin_, "standard input", UINT64_MAX, patient));
     stdin_ = std::make_unique<RewoundFile>(std::move(stdin_), sample.text, sample.whole);
+    if (source(input).format == TableFormat::kCsv && !sample.whole)
+      stdin_ = keeping_end(std::move(stdin_), &stdin_end_);
     sample.schema = stdin_schema_;
     stdin_sample_ = std::move(sample);
   }
   return Ok();
+}
+
+// The state is not locked yet. Whatever is wrong with it is reported when it is opened.
+bool RunInputs::may_have_earlier_rules() const {
+  const RunOptions& options = deps_.options;
+  if (!options.state) return false;
+  const auto record =
+      options.fresh ? std::nullopt : read_job_record(*options.state, &deps_.directory).value_or(std::nullopt);
+  const uint32_t revision = record             ? decode_plan(record->plan).value_or(StoredPlan()).graph.revision
+                            : options.snapshot ? options.snapshot->job.graph.revision
+                                               : deps_.site.job.revision.number;
+  return !rules_of({.number = revision}).guards_external_data;
+}
+
+void RunInputs::warn_of_totals() const {
+  std::vector<std::string> notes;
+  if (!stdin_end_.empty() && deps_.watch.warn) note_totals("standard input", stdin_end_, &notes);
+  for (const std::string& note : notes) deps_.watch.warn(note);
 }
 
 Status RunInputs::begin_change(std::vector<std::optional<uint32_t>> origins) {
@@ -128,9 +151,15 @@ StatusOr<SourceTable> RunInputs::recognize(Start start, const JobSpec& alone, si
     return recognize_first_start(
         {alone, files, deps_.directory, deps_.cluster, deps_.watch, start == Start::kFirst, input});
   const bool decodes_all = alone.source.codec == nullptr || !alone.rules().reads_formats_alike;
-  RS_ASSIGN_OR_RETURN(table, recognize_table(alone, files.size(), [&](size_t file) {
-                        return sample_file(files[file].path, files[file].at_start.size, deps_.directory, decodes_all);
-                      }));
+  const bool needs_ends = alone.source.format == TableFormat::kCsv && are_cheap_to_read_twice(files);
+  const auto sample_of = [&](size_t file) {
+    StatusOr<TableSample> sample =
+        sample_file(files[file].path, files[file].at_start.size, deps_.directory, decodes_all);
+    if (needs_ends && sample.ok() && !sample->whole && sample->end.empty())
+      sample->end = end_of_packed_file(files[file].path, deps_.directory);
+    return sample;
+  };
+  RS_ASSIGN_OR_RETURN(table, recognize_table(alone, files.size(), sample_of));
   if (!alone.source.is_stdin()) add_directory_columns(alone, typed_paths(input), &table);
   return std::move(table);
 }

@@ -66,6 +66,7 @@ class RunInputs {
   Status find_dates(int64_t wall_ns, JobSpec* job);  // Only for the first start.
 
   void warn_of_line_ends() const;
+  void warn_of_totals() const;  // After the job has read a pipe that was longer than its sample.
   std::vector<ResolvedInput> resolved() const;
   std::string description(size_t input) const;  // For --plan.
 
@@ -76,6 +77,7 @@ class RunInputs {
   Status list_again(size_t input);
   StatusOr<SourceTable> recognize(Start start, const JobSpec& alone, size_t input);
   std::vector<std::string> typed_paths(size_t input) const;
+  bool may_have_earlier_rules() const;
   bool has_fixed_local_files(size_t input) const;
   Status check_same_stdin(size_t input) const;
   void warn_of_growth(size_t input) const;
@@ -90,6 +92,7 @@ class RunInputs {
   std::map<size_t, StatusOr<RemainingInput>> remaining_;
   std::vector<std::string> respelled_;
   std::string stdin_schema_;  // Set when a container file on standard input is first read.
+  std::string stdin_end_;     // The last bytes that the job has read of a long pipe of CSV.
   std::unique_ptr<io::File> stdin_;
   std::optional<TableSample> stdin_sample_;
   bool stdin_has_view_ = false;  // It already yields the records of its table.

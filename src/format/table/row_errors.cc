@@ -30,9 +30,9 @@ Status wrong_row_width(std::string_view row, size_t cells, size_t columns) {
       absl::StrCat("a row has ", cells, cells == 1 ? " cell" : " cells", ", but the table has ", columns,
                    columns == 1 ? " column" : " columns"),
       {{"tuple", shown_line(row)},
-       {"next",
-        absl::StrCat(comment_advice(row), cells > columns ? "quote cells that contain the separator; " : "",
-                     "accept such rows with csv:FILE ragged=true, or set them aside with --on-error quarantine")}});
+       {"next", absl::StrCat(comment_advice(row), cells > columns ? "quote cells that contain the separator; " : "",
+                             "accept such rows with csv:FILE ragged=", cells > columns ? "true" : "short",
+                             ", or set them aside with --on-error quarantine")}});
 }
 
 Status incomplete_object(std::string_view line) {

@@ -91,6 +91,10 @@ class ReorderedCsv final : public FileView {
       rows_.append(row).append(cells_.size() == order_.size() ? 1 : 0, separator).push_back('\n');
       return;
     }
+    if (cells_.size() > width_ && layout_.refuses_long_rows) {
+      rows_.append(row).append(order_.size() - width_, separator).push_back('\n');
+      return;
+    }
     const size_t begin = rows_.size();
     if (row.starts_with("\"\"") && row.find_first_not_of(separator, 2) == row.npos) cells_[0] = {};
     for (size_t column = 0; column < order_.size(); ++column)
@@ -203,7 +207,7 @@ void fields_of(FileLayout& layout, Fields& f) {
   RecordLayout& records = layout.records;
   f(choice(records.kind, RecordLayout::Kind::kGluedJson), records.dialect, records.comment, records.backslashes,
     layout.names, choice(layout.encoding, Encoding::kWindows1252), layout.ragged);
-  f.tail(layout, &FileLayout::reading);
+  f.tail(layout, &FileLayout::reading, &FileLayout::refuses_long_rows);
 }
 
 std::string encode_table_layout(FileLayout layout) { return write_fields(std::move(layout)); }

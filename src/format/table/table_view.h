@@ -16,7 +16,8 @@ struct FileLayout {
   std::vector<std::string> names = {};
   Encoding encoding = Encoding::kAuto;
   bool ragged = false;
-  std::string reading = {};  // Of container files (codecs/container_reading.h), whose lines need no view.
+  std::string reading = {};        // Of container files (codecs/container_reading.h), whose lines need no view.
+  bool refuses_long_rows = false;  // Ragged rows may only lack cells.
 };
 std::string encode_table_layout(FileLayout layout);
 std::optional<FileLayout> decode_table_layout(std::string_view bytes);

@@ -41,6 +41,14 @@ TEST(TableViewTest, MovesCellsToTheColumnsOfTheTable) {
   EXPECT_EQ(error_id(viewed("a,b,d\n1,2,3\n", layout).status()), ErrorId::kTableUnclear);
 }
 
+TEST(TableViewTest, ALongRowStaysLongIfOnlyShortOnesAreAllowed) {
+  FileLayout layout{.records = kViewedCsv, .names = {"a", "b", "c"}, .ragged = true};
+  EXPECT_EQ(viewed("b,a\n1\n1,2,3\n", layout).value(), "\n\n,1,\n2,1,\n");
+  layout.refuses_long_rows = true;
+  EXPECT_EQ(viewed("b,a\n1\n1,2,3\n", decode_table_layout(encode_table_layout(layout)).value()).value(),
+            "\n\n,1,\n1,2,3,\n");
+}
+
 TEST(TableViewTest, GivesTheSameTextFromEveryRecordOn) {
   std::mt19937 random(1);
   for (int round = 0; round < 600; ++round) {

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "operators/aggregate/stats/aggregates.h"
+#include "operators/aggregate/stats/whole_lists.h"
 #include "operators/over/frame_aggregate.h"
 #include "operators/over/row_buffer.h"
 #include "rows/value/convert.h"
@@ -38,6 +39,7 @@ class FrameValues final : public FrameAggregate {
   std::optional<rows::Value> result(rows::Arena* arena) override {
     if (lacks_row()) return rows::Value();
     if (!is_list()) return rows::read_typed(values_.at(values_.first()), arena).value_or(rows::Value());
+    if (is_whole_list() && count_ < wanted_ && is_full()) return std::nullopt;
     const auto typed_at = [this](size_t i) { return values_.at(values_.first() + i); };
     return stats::list_result(call_.aggregate()->kind, call_.separator, values_.size(), typed_at, arena);
   }
@@ -59,6 +61,9 @@ class FrameValues final : public FrameAggregate {
   using Kind = WindowCall::Kind;
 
   bool is_list() const { return call_.kind > Kind::kFromEnd; }
+  bool is_whole_list() const {
+    return call_.kind == Kind{stats::kWholeListFrame} || call_.kind == Kind{stats::kWholeTextFrame};
+  }
   void write_with(uint64_t count, PieceWriter* out) {
     put_varint(out->next(), count);
     put_varint(out->next(), values_.size());

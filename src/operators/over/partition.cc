@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/aggregate/faults.h"
+#include "operators/aggregate/stats/whole_lists.h"
 
 namespace rs::over {
 namespace {
@@ -78,6 +79,8 @@ Status Partition::write_row(Workspace* work) {
     } else if (!work->fixed_results.empty() && work->fixed_results[i]) {
       work->text += work->fixed_results[i].value_or("");
     } else if (!frames_[i].put_result(row, &rows_, &work->arena, &work->text)) {
+      if (spec_.calls[i].aggregate()->gives(AggregateMethod::Result::kAllValues))
+        return stats::cut_list(spec_.calls[i].number, " in the frame of a window function");
       return make_error(ErrorId::kValueType, "the frame of a window function has both durations and plain numbers",
                         {{"next", "convert them to one kind first, for example with epoch(x)"}});
     }

@@ -9,6 +9,7 @@
 #include "operators/aggregate/stats/aggregate_type.h"
 #include "operators/aggregate/stats/plan.h"
 #include "operators/aggregate/stats/specs.h"
+#include "operators/aggregate/stats/whole_lists.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/evaluator.h"
 #include "rows/expr/window_names.h"
@@ -192,6 +193,10 @@ Status CallPlanner::read_parameter(const Form& form, std::span<const Syntax> arg
   } else if (is_list || call->kind == kNtile || form.name == "nth_value") {
     RS_ASSIGN_OR_RETURN(number, whole_number(arguments.back(), 1, is_list ? most : kMostOffset));
     call->number = number;
+    // SQL, whose stages have labels, checks the size of its lists itself.
+    if (is_list && rows_.rules->refuses_misleading_jobs && rows_.labels == nullptr)
+      call->kind =
+          WindowCall::Kind{form.is(Aggregation::Kind::kList) ? stats::kWholeListFrame : stats::kWholeTextFrame};
   } else if (form.gives(Result::kQuantile)) {
     RS_ASSIGN_OR_RETURN(value, arguments.size() > 1 ? constant(arguments[1]) : rows::Value::of_float(0.5));
     const double fraction = value.is_number() ? rows::to_double(value) : -1;

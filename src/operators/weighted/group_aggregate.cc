@@ -1,10 +1,12 @@
 #include "operators/weighted/group_aggregate.h"
 #include "operators/aggregate/stats/whole_lists.h"
 
+#include <map>
 #include "base/check.h"
 #include "operators/aggregate/stats/aggregates.h"
 #include "operators/aggregate/stats/big_number.h"
 #include "operators/aggregate/stats/removable.h"
+#include "operators/aggregate/stats/units.h"
 #include "operators/weighted/sender.h"
 #include "rows/value/convert.h"
 #include "rows/value/typed.h"
@@ -77,6 +79,47 @@ class GroupExtreme final : public AggregateWithRows {
  private:
   const bool is_greatest_, has_order_, keeps_best_;
   std::string best_;
+};
+
+// Counts the values of each unit for a GroupExtreme.
+class GroupInOneUnit final : public GroupAggregate {
+ public:
+  GroupInOneUnit(AggregateKind kind, size_t number, GroupRows* rows)
+      : extreme_(kind, number, rows), has_order_(kind == AggregateKind::kArgMin || kind == AggregateKind::kArgMax) {}
+
+  void read(ByteReader& in) override {
+    extreme_.read(in);
+    counts_.clear();
+    for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+      const auto code = in.fixed<uint8_t>();
+      counts_[code] = static_cast<int64_t>(in.varint());
+    }
+  }
+  void write(std::string* out) const override {
+    extreme_.write(out);
+    put_varint(out, counts_.size());
+    for (const auto& [code, count] : counts_) {
+      put_fixed(out, code);
+      put_varint(out, static_cast<uint64_t>(count));
+    }
+  }
+  bool add(const Value& argument, const Value& order, int64_t weight, rows::Arena* arena) override {
+    const uint8_t code = stats::unit_code(has_order_ && !rows::is_absent(argument) ? order : argument);
+    if (code != stats::kNoUnit) {
+      counts_[code] += weight;
+      if (counts_[code] == 0) counts_.erase(code);
+    }
+    return extreme_.add(argument, order, weight, arena);
+  }
+  std::optional<Value> result(rows::Arena* arena) override {
+    if (counts_.size() > 1 && !counts_.contains(stats::kAmongWords)) return std::nullopt;
+    return extreme_.result(arena);
+  }
+
+ private:
+  GroupExtreme extreme_;
+  const bool has_order_;
+  std::map<uint8_t, int64_t> counts_;  // By stats::unit_code().
 };
 
 // Rows that change have no order, so the list has the least values in ascending order. A later list of the
@@ -295,6 +338,10 @@ class GroupDistinctValues final : public AggregateWithRows {
 
 std::unique_ptr<GroupAggregate> make_group_extreme(const Aggregation& aggregation, size_t number, GroupRows* rows) {
   return std::make_unique<GroupExtreme>(aggregation.kind, number, rows);
+}
+std::unique_ptr<GroupAggregate> make_group_extreme_in_one_unit(const Aggregation& aggregation, size_t number,
+                                                               GroupRows* rows) {
+  return std::make_unique<GroupInOneUnit>(aggregation.kind, number, rows);
 }
 std::unique_ptr<GroupAggregate> make_group_list(const Aggregation& aggregation, size_t number, GroupRows* rows) {
   return std::make_unique<GroupList>(aggregation, number, rows);

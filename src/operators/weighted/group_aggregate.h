@@ -57,6 +57,8 @@ class RemovingGroup final : public GroupAggregate {
 
 // See AggregateMethod::for_weights.
 std::unique_ptr<GroupAggregate> make_group_extreme(const Aggregation& aggregation, size_t number, GroupRows* rows);
+std::unique_ptr<GroupAggregate> make_group_extreme_in_one_unit(const Aggregation& aggregation, size_t number,
+                                                               GroupRows* rows);
 std::unique_ptr<GroupAggregate> make_group_list(const Aggregation& aggregation, size_t number, GroupRows* rows);
 std::unique_ptr<GroupAggregate> make_group_distinct(const Aggregation& aggregation, size_t number, GroupRows* rows);
 std::unique_ptr<GroupAggregate> make_group_quantile(const Aggregation& aggregation, size_t number, GroupRows* rows);

@@ -8,6 +8,7 @@
 #include "base/variants.h"
 #include "operators/aggregate/stats/aggregate_table.h"
 #include "operators/aggregate/stats/results.h"
+#include "operators/aggregate/stats/units.h"
 #include "operators/aggregate/stats/whole_lists.h"
 #include "operators/weighted/group_aggregate.h"
 #include "operators/weighted/operators.h"
@@ -58,7 +59,8 @@ class StatsOperator final : public WeightedOperator, private GroupRows {
     values_.resize(slots.size() + 1);  // The last one stays null.
     const auto value_in = [&](rows::Slot slot) { return &values_[std::ranges::find(slots, slot) - slots.begin()]; };
     for (const Aggregation& each : spec_.aggregations) {
-      const auto make = aggregate_of(each.kind).method.for_weights;
+      const auto make = stats::needs_one_unit(spec_, each) ? make_group_extreme_in_one_unit
+                                                           : aggregate_of(each.kind).method.for_weights;
       RS_CHECK(make != nullptr, "changing rows have no order");
       const size_t number = aggregates_.size();
       std::unique_ptr<GroupAggregate> aggregate = make(each, number, this);

@@ -1,7 +1,9 @@
 // A job of revision 0 may run on older nodes, and replays what an older version has computed.
 #include <gtest/gtest.h>
 
+#include "absl/strings/str_join.h"
 #include "plan/plan.h"
+#include "plan/released/known_faults.h"
 #include "plan/sample/recognize.h"
 #include "plan/stored/stored_plan.h"
 
@@ -19,6 +21,27 @@ StatusOr<std::string> plan_at_revision(uint32_t revision, std::string_view text,
 void expect_only_in_new_plans(std::string_view word, std::string_view job) {
   EXPECT_EQ(plan_at_revision(0, job).value().find(word), std::string::npos) << job;
   EXPECT_NE(plan_at_revision(1U, job).value().find(word), std::string::npos) << job;
+}
+
+std::string faults_of_release_050(std::string_view text, const std::string& sample = "") {
+  JobSpec job = parse_job(text).value();
+  job.revision.number = kRevision050;
+  if (job.source.format != TableFormat::kNone)
+    job.source.table = recognize_table(job, 1, [&](size_t) { return TableSample{"in", sample, true}; }).value();
+  return absl::StrJoin(known_fault_warnings(job, plan_job(job, {}, {.cores = 1}).value().segments[0]), "\n");
+}
+
+TEST(Revision, OlderJobsWarnOfListsWithALimit) {
+  for (const char* stage :
+       {"stats list(line, 50)", "stats string_agg(line, ',', 50)", "set l = list(line, 50) over ()"})
+    EXPECT_TRUE(faults_of_release_050(std::string("stdin: | ") + stage).contains("is cut at 1 MiB")) << stage;
+  EXPECT_EQ(faults_of_release_050("stdin: | stats list(line), string_agg(line, ',')"), "");
+}
+
+TEST(Revision, OlderJobsWarnOfHeadersWithTwoColumns) {
+  EXPECT_TRUE(faults_of_release_050("csv:- | count", "city,n\nOslo,1\n").contains("a changed header"));
+  EXPECT_EQ(faults_of_release_050("csv:- | count", "city,n,m\nOslo,1,2\n"), "");
+  EXPECT_EQ(faults_of_release_050("csv:- header=none | count", "Oslo,1\n"), "");
 }
 
 TEST(Revision, OlderJobsReadTimesAsBefore) {

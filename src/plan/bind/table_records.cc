@@ -18,6 +18,7 @@ namespace {
 FileLayout layout_of_table(const SourceTable& table) {
   FileLayout layout{
       .records = csv_layout(table), .encoding = table.encoding, .ragged = table.ragged, .reading = table.reading};
+  layout.refuses_long_rows = table.ragged && table.has_all_names;  // See plan/sample/short_rows.h.
   if (table.format == TableFormat::kJson)
     layout.records.kind = table.syntax.glued ? RecordLayout::Kind::kGluedJson : RecordLayout::Kind::kJson;
   return layout;

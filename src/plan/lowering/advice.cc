@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/changes.h"
 #include "operators/join_type.h"
 #include "operators/operands.h"
 #include "operators/parse_words.h"
@@ -196,6 +197,17 @@ void warn_of_lines_as_keys(const LogicalPlan& plan, std::vector<std::string>* no
     notes->push_back(absl::StrCat("without `by`, `", node.stage.text,
                                   "` gives a result for each distinct line; for a total, ",
                                   total_of(node.stage, field)));
+  }
+}
+
+void warn_of_untimed_deletions(const JobSpec& job, std::vector<std::string>* notes) {
+  for (size_t input = 0; input < job.inputs(); ++input) {
+    const SourceSpec& source = job.source_of(input);
+    if (!source.is_view() || !has_deletion_times(source.settings)) continue;
+    notes->emplace_back(
+        "view: does not say when a row was updated or deleted, so a temporal join then loses the old version even for "
+        "earlier events that still wait; unless the view only gains rows, join the change log from which it is made");
+    return;
   }
 }
 

@@ -21,6 +21,8 @@ void warn_of_stale_results(const LogicalPlan& plan, std::vector<std::string>* no
 void warn_of_combined_updates(const JobSpec& job, const LogicalPlan& plan, std::vector<std::string>* notes);
 // Warns of each sum, avg, min or max of plain lines that has no `by`, and so takes the whole line as its key.
 void warn_of_lines_as_keys(const LogicalPlan& plan, std::vector<std::string>* notes);
+// Warns of each view whose versions the job reads, since a view does not say when it has deleted a row.
+void warn_of_untimed_deletions(const JobSpec& job, std::vector<std::string>* notes);
 // The error for a stage that cannot follow `updating`, whose rows replace earlier ones.
 Status refuse_updates(const JobSpec& job, const std::string& updating, const StageSpec& stage);
 // The error for a join that must know all rows of its second input. `waits_for_right` is that of JoinFacts.

@@ -65,6 +65,7 @@ class SegmentFinisher {
     RS_CHECK(!sinks_.empty(), "a segment has a result");
     const auto has_weights = [](const LogicalNode& node) { return node.output.has_weights; };
     const bool shares = std::ranges::any_of(segment.logical.nodes, has_weights) && !broken(Variant::kTablesCommitApart);
+    if (shares) warn_of_separate_transactions(sinks_, &plan_.notes);
     for (const std::vector<PlannedSink*>& together : number_transactions(shares, &sinks_))
       share_transaction(together, add_gate(together, options_, &graph_), &graph_);
     add_views_task(&sinks_, &graph_);

@@ -453,6 +453,7 @@ class Planner {
     warn_of_stale_results(logical_, &plan_.notes);
     warn_of_combined_updates(job_, logical_, &plan_.notes);
     warn_of_lines_as_keys(logical_, &plan_.notes);
+    warn_of_untimed_deletions(job_, &plan_.notes);
   }
 
   bool next_groups_by_key() const {

@@ -7,9 +7,12 @@
 #include "base/rules.h"
 #include "codecs/message_types.h"
 #include "format/parquet/options.h"
+#include "operators/aggregate/stats/aggregate_table.h"
+#include "operators/ends/rows/rows.h"
 #include "plan/query.h"
 #include "plan/released/known_faults.h"
 #include "plan/syntax/spelling.h"
+#include "rows/expr/window_names.h"
 #include "rows/value/convert.h"
 
 namespace rs {
@@ -97,6 +100,32 @@ bool has_null_padding(const JobSpec& job) {
     return stage.origin && stage.origin->script && absl::StrContains(stage.origin->script->text, "null_padding");
   });
 }
+
+// SQL has always checked the size of its lists.
+bool has_list_with_limit(const StageSpec& stage) {
+  return !stage.origin && has_table_call(stage, [](const rows::Syntax& call) {
+    const std::string_view base = rows::aggregate_in_window_name(call.text);
+    const AggregateFunction* const function = aggregate_named(base.empty() ? call.text : base);
+    const size_t sizes = call.text.starts_with(rows::kMovingPrefix) ? 1 : 0;
+    return function != nullptr && function->arguments.has_limit() &&
+           call.arguments.size() > function->arguments.least() + sizes;
+  });
+}
+
+// A new job would not notice a header of single letters either, except at the start of a log.
+bool can_miss_changed_header(const OperatorSpecPtr& reader) {
+  const ReadTable* const table = read_table_of(*reader);
+  const ReadRows* const rows = table != nullptr ? &table->rows : options_of<ReadRows>(*reader);
+  if (rows == nullptr || rows->only_checks || !rows->has_header || rows->names.size() != 2) return false;
+  return (table != nullptr && table->live) || rows->names[0].size() > 1 || rows->names[1].size() > 1;
+}
+
+bool reads_two_columns(const TaskSpec& task) {
+  return std::ranges::any_of(chain_numbers(task), [&task](uint32_t number) {
+    const std::vector<OperatorSpecPtr>& chain = chain_of(task, number);
+    return !chain.empty() && can_miss_changed_header(chain[0]);
+  });
+}
 }  // namespace
 
 std::vector<std::string> known_table_faults(const JobSpec& job, const Graph& graph) {
@@ -118,6 +147,10 @@ std::vector<std::string> known_table_faults(const JobSpec& job, const Graph& gra
     faults.emplace_back("a field of Avro such as a_b has the values of the column `a b`, and not those of `a_b`");
   if (!rules.rejects_ambiguous_rows && has_null_padding(job))
     faults.emplace_back("null_padding ignores the extra cells of a row that is too long");
+  if (!rules.refuses_misleading_jobs && std::ranges::any_of(job.stages, has_list_with_limit))
+    faults.emplace_back("a list with a limit is cut at 1 MiB");
+  if (!rules.rejects_ambiguous_rows && std::ranges::any_of(graph.tasks, reads_two_columns))
+    faults.emplace_back("a changed header of a table with two columns is read as a row");
   return faults;
 }
 }  // namespace rs

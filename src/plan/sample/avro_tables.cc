@@ -57,6 +57,11 @@ std::string avro_reading(const SourceSpec& source, const Rules& rules) {
       {{.has_all_types = rules.has_final_types, .keeps_branches = rules.keeps_union_branches, .debezium = debezium}});
 }
 
+std::string reading_of_pipe(const SourceSpec& source, const Rules& rules) {
+  const bool keeps_json_nulls = source.is_container() && source.codec == &kParquetCodec && rules.guards_external_data;
+  return keeps_json_nulls ? encode_container_reading({{.has_all_types = true}}) : avro_reading(source, rules);
+}
+
 std::string avro_reading_of_resent_pipe(const SourceSpec& source) {
   return reads_avro_files(source) ? encode_container_reading({{.keeps_branches = true, .omits_tags = true}}) : "";
 }

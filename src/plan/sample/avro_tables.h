@@ -8,7 +8,8 @@
 namespace rs {
 // Returns the ContainerReading without a reader's schema, or "" unless the job's rules give this source one.
 std::string avro_reading(const SourceSpec& source, const Rules& rules);
-// The same for a pipe that `run` samples before it knows the rules of its state. Its text is that of all releases.
+std::string reading_of_pipe(const SourceSpec& source, const Rules& rules);  // The same, and for Parquet too.
+// The same for a pipe whose state may be that of an earlier release. Its text is that of all those releases.
 std::string avro_reading_of_resent_pipe(const SourceSpec& source);
 
 // The reader's schema is that of the last file. `recognize` gets the samples with the types that they are read with.

@@ -32,6 +32,7 @@ class ColumnUseFinder {
     using enum VerbType;
     const VerbDescriptor* const verb = stage.kind == StageSpec::Kind::kVerb ? find_verb(stage.argv[0]) : nullptr;
     if (verb == nullptr || stage.has_second_input()) return false;
+    has_all_rows_ &= verb->type != kFilter && verb->type != kLimit && !sets_time(verb->type);
     if (verb->type == kLookup || verb->type == kLimit || sets_time(verb->type)) return true;
     if (verb->type != kProject && verb->type != kKey && !groups_rows(verb->type) && !selects_rows(verb->type))
       return false;
@@ -40,7 +41,9 @@ class ColumnUseFinder {
     const std::vector<rows::ListItem> items = listed_items(stage);
     for (const rows::ListItem& item : items) visit(item.value);
     for (const rows::ListItem& item : items) add_item(*verb, item.value);
+    if (verb->type == kAggregate && !verb->reads_text) note_simple_keys();  // Only `stats` reads expressions.
     if (verb->type == kSort || verb->type == kTop || groups_rows(verb->type)) keys_.clear();
+    has_all_rows_ &= verb->type == kProject || verb->type == kKey || verb->type == kSort;
     std::map<std::string, Origin> named;
     for (const rows::ListItem& item : items)
       if (item.name) named[*item.name] = origin_of(item.value);
@@ -76,6 +79,15 @@ class ColumnUseFinder {
     if (kind != Kind::kOrder) return;
     uses.back().others = keys_;
     uses.back().others.insert(uses.back().others.end(), fixed_.begin(), fixed_.end());
+    // `stats` decides by its own rows, and nothing is known about a computed key.
+    uses.back().is_certain =
+        has_all_rows_ && stage_->type() != VerbType::kAggregate && std::ranges::count(keys_, "") == 0;
+  }
+
+  void note_simple_keys() {
+    for (const std::string& key : keys_)
+      if (!key.empty() && !filtered_.contains(key))
+        uses.push_back({Kind::kSimpleKey, key, stage_->text, {}, has_all_rows_});
   }
 
   static bool is_extreme(std::string_view name) {
@@ -105,7 +117,7 @@ class ColumnUseFinder {
     const bool is_rank = verb.type == VerbType::kSort || verb.type == VerbType::kTop;
     if (is_key) note_key(value);
     if (is_rank || is_extreme(stage_->argv[0])) note(Kind::kOrder, value);
-    if (verb.type == VerbType::kKey || is_rank) keys_.push_back(origin_of(value).column);
+    if (verb.type == VerbType::kKey || is_rank || verb.arguments_are_key) keys_.push_back(origin_of(value).column);
   }
 
   // Whoever filters by the values of a column may have removed the doubtful ones.
@@ -126,6 +138,7 @@ class ColumnUseFinder {
   std::map<std::string, Origin> origins_;  // Of the names that stages have given.
   std::vector<std::string> keys_, fixed_;
   std::set<std::string> filtered_;
+  bool has_all_rows_ = true;
 };
 }  // namespace
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
 #include "format/table/cells.h"
+#include "format/text/regex.h"
 #include "plan/sample/spelled_values.h"
 #include "rows/value/convert.h"
 
@@ -61,5 +62,14 @@ void note_doubtful_rows(const TableWords& options, const std::vector<std::string
           "with null_padding or union_by_name, the empty cells of `$0` are null although nullstr lacks ''; add '' to "
           "nullstr, and write coalesce($0, '') if you want the empty text",
           shape.names[column]));
+}
+
+void note_totals(const std::string& file, std::string_view end, std::vector<std::string>* notes) {
+  end = end.substr(0, end.find_last_not_of("\r\n,;\t| ") + 1);
+  const size_t line_break = end.find_last_of("\r\n");
+  const Regex label(R"((?i)^[,;\t|" ]*((grand )?total[se]?|totaal|sum(me|ma|a)?|gesamt\w*)[:" ]*[,;\t|])",
+                    Regex::Prefer::kFirst);
+  if (line_break != end.npos && label.matches(end.substr(line_break + 1)))
+    notes->push_back(file + " seems to end with a row of totals, which counts as data unless a `where` excludes it");
 }
 }  // namespace rs

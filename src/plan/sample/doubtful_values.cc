@@ -8,9 +8,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/substitute.h"
+#include "base/error.h"
+#include "base/rules.h"
 #include "format/table/record_view.h"
 #include "format/text/json_field.h"
 #include "format/text/scan.h"
+#include "operators/aggregate/stats/units.h"
 #include "re2/re2.h"
 #include "rows/formats/format.h"
 #include "rows/value/convert.h"
@@ -47,6 +50,20 @@ TwoValues with_different_units(SampledValues values, std::span<const std::string
     if (first.name.empty() && own.is_optional) first = own;
     if (first.name != own.name && !(own.name.empty() && first.is_optional))
       found = {sampled_text(values[first.row]), sampled_text(values[row])};
+  }
+  return found;
+}
+
+// Returns two values of one group whose units are known to differ.
+TwoValues with_known_units(SampledValues values, std::span<const std::string> groups) {
+  std::map<std::string_view, const rows::Value*> firsts;
+  TwoValues found;
+  for (size_t row = 0; row < values.size(); ++row) {
+    const uint8_t unit = stats::unit_code(values[row]);
+    if (unit == stats::kAmongWords) return std::nullopt;
+    if (unit == stats::kNoUnit || found) continue;
+    const rows::Value& first = *firsts.try_emplace(groups[row], &values[row]).first->second;
+    if (stats::unit_code(first) != unit) found = {sampled_text(first), sampled_text(values[row])};
   }
   return found;
 }
@@ -177,10 +194,53 @@ void DoubtfulValues::add_notes(std::vector<std::string>* notes) const {
   for (const ColumnUse& use : uses_) add(note_of(use));
 }
 
+Status DoubtfulValues::check(const JobSpec& job) const {
+  if (!job.rules().refuses_misleading_jobs) return Ok();
+  const bool replaces_rows = source_.unbounded() && job.sink.is_external() && job.sink.connector().takes_rows;
+  for (const ColumnUse& use : uses_) {
+    if (use.is_certain && use.kind == ColumnUse::Kind::kOrder) RS_RETURN_IF_ERROR(check_units(use));
+    if (use.is_certain && use.kind == ColumnUse::Kind::kSimpleKey && replaces_rows)
+      RS_RETURN_IF_ERROR(check_empty_keys(use));
+  }
+  return Ok();
+}
+
+Status DoubtfulValues::check_units(const ColumnUse& use) const {
+  const TwoValues two = with_known_units(columns_.at(use.column), groups_of(use));
+  if (!two) return Ok();
+  return make_error(ErrorId::kVerbUse,
+                    absl::Substitute("`$0` has different units, as in $2 and $3, which `$1` does not convert",
+                                     use.column, use.stage, two->first, two->second),
+                    {{"next", stats::kAdviceOnUnits}});
+}
+
+// The key of such a group is null until its first empty text, and a table would then keep the row of each.
+Status DoubtfulValues::check_empty_keys(const ColumnUse& use) const {
+  const std::vector<rows::Value>& values = columns_.at(use.column);
+  const auto is_empty_text = [](const rows::Value& value) {
+    return value.type == rows::Type::kText && value.size == 0;
+  };
+  if (std::ranges::none_of(values, is_empty_text) || std::ranges::none_of(values, &rows::Value::is_null)) return Ok();
+  return make_error(ErrorId::kVerbUse,
+                    absl::Substitute("`$0` has nulls and empty texts, which are one key in `$1`, but two in the table",
+                                     use.column, use.stage),
+                    {{"next", absl::Substitute("to keep them apart, use `stats`, as in stats count(); to unite them, "
+                                               "begin with: set $0 = coalesce($0, '')",
+                                               use.column)}});
+}
+
+std::vector<std::string> DoubtfulValues::groups_of(const ColumnUse& use) const {
+  std::vector<std::string> groups(columns_.at(use.column).size());
+  for (const std::string& other : use.others)
+    for (size_t row = 0; row < groups.size(); ++row) groups[row] += sampled_text(columns_.at(other)[row]) + '\n';
+  return groups;
+}
+
 std::string DoubtfulValues::note_of(const ColumnUse& use) const {
   using enum ColumnUse::Kind;
   const std::vector<rows::Value>& values = columns_.at(use.column);
   if (use.kind == kOrder) return note_of_order(use);
+  if (use.kind == kSimpleKey) return "";
   if (use.kind == kNullTest) {
     if (!has_na_among_codes(values)) return "";
     return absl::Substitute(
@@ -206,10 +266,7 @@ std::string DoubtfulValues::note_of_order(const ColumnUse& use) const {
         "`$0` has no year, so `$1` takes $3 for earlier than $2; give it one first, as in: set $0 = "
         "strptime(if(month($0) > 6, \"2025 \", \"2026 \") || $0, \"%Y %b %d %H:%M:%S\")",
         use.column, use.stage, two->first, two->second);
-  std::vector<std::string> groups(values.size());
-  for (const std::string& other : use.others)
-    for (size_t row = 0; row < values.size(); ++row) groups[row] += sampled_text(columns_.at(other)[row]) + '\n';
-  const TwoValues two = with_different_units(values, groups);
+  const TwoValues two = with_different_units(values, groups_of(use));
   if (!two) return "";
   return absl::Substitute(
       "`$0` has different units, as in $2 and $3, which `$1` does not convert; convert the values to one unit first, "

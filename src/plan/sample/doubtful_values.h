@@ -1,5 +1,5 @@
 // Warns when the sample of a source has values that a stage of the job would not compare as a person does. The job is
-// not refused, because a restart samples again, and because a filter may remove those rows.
+// refused only if its answer is sure to be wrong, since a filter may remove those rows.
 #pragma once
 #include <map>
 #include <span>
@@ -24,9 +24,13 @@ class DoubtfulValues {
                  std::span<const DecimalMark> marks);
   void add_records(std::string_view text, const RecordLayout& layout);  // Of JSON.
   void add_notes(std::vector<std::string>* notes) const;
+  Status check(const JobSpec& job) const;  // `job` has these stages. Errors: kVerbUse.
 
  private:
   bool is_full() const;
+  std::vector<std::string> groups_of(const ColumnUse& use) const;  // For each row, its values of `use.others`.
+  Status check_units(const ColumnUse& use) const;
+  Status check_empty_keys(const ColumnUse& use) const;
   std::string note_of(const ColumnUse& use) const;  // These return the empty text if nothing is doubtful.
   std::string note_of_order(const ColumnUse& use) const;
   std::string note_of_change_key(const std::string& column) const;

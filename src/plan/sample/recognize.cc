@@ -22,7 +22,6 @@
 #include "format/table/record_view.h"
 #include "format/table/table_view.h"
 #include "format/text/json_field.h"
-#include "format/text/regex.h"
 #include "format/text/scan.h"
 #include "format/text/utf8_bytes.h"
 #include "operators/planning/named_columns.h"
@@ -150,6 +149,7 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
     if (file == 0) table.numeric_dates = members_with_numeric_dates(sample);
     if (file == 0) table.description = absl::StrCat(shape.description, " in ", encoding_text(sample, Encoding::kAuto));
   }
+  RS_RETURN_IF_ERROR(doubts.check(job));
   doubts.add_notes(&table.notes);
   if (live) table.files.assign(1, {});
   table.sampled_types = types.type(job.rules());
@@ -274,16 +274,6 @@ void describe(const TableSample& sample, const CsvShape& shape, const TableOptio
     table->notes.push_back(sample.name + " has no header; its columns are named 1, 2 and so on");
 }
 
-// Only a person knows whether such a row is data, so it stays, with a note.
-bool ends_with_totals(const TableSample& sample) {
-  std::string_view text = sample.whole ? sample.text : sample.end;
-  text = text.substr(0, text.find_last_not_of("\r\n,;\t| ") + 1);
-  const size_t line_break = text.find_last_of("\r\n");
-  const Regex label(R"((?i)^[,;\t|" ]*((grand )?total[se]?|totaal|sum(me|ma|a)?|gesamt\w*)[:" ]*[,;\t|])",
-                    Regex::Prefer::kFirst);
-  return line_break != text.npos && label.matches(text.substr(line_break + 1));
-}
-
 Status other_table(const std::string& name, const CsvShape& shape, const SourceTable& table) {
   const auto text = [](const std::vector<std::string>& names, CsvDialect dialect) {
     return names_text(names) + " (separator " + separator_name(dialect.separator) + ")";
@@ -352,9 +342,7 @@ class CsvRecognizer {
       table_.multiline = true;
     table_.syntax.backslashes |= shape.layout.backslashes;
     if (!shape.layout.backslashes && sample.text.find("\\\\") != std::string::npos) literal_backslashes_ = sample.name;
-    if (!live_ && ends_with_totals(sample))
-      table_.notes.push_back(sample.name +
-                             " seems to end with a row of totals, which counts as data unless a `where` excludes it");
+    if (!live_) note_totals(sample.name, sample.whole ? sample.text : sample.end, &table_.notes);
     if (table_.names.empty()) {
       table_.names = shape.names;
       if (live_) first_text_ = sample.text;
@@ -390,6 +378,7 @@ class CsvRecognizer {
       file.backslashes = table_.syntax.backslashes;
     }
     table_.decimals = marks_of_columns();
+    RS_RETURN_IF_ERROR(doubts_.check(job_));
     doubts_.add_notes(&table_.notes);
     const bool doubts_commas = options_.decimals.empty() && table_.dialect.separator == ',';
     table_.sampled_types.kind = DataType::Kind::kStruct;

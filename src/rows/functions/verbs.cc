@@ -140,6 +140,13 @@ Value printable_order_key(Operands& in) {
   return Value::of_text(in.arena()->commit(to));
 }
 
+// The arguments are a value that `lookup` adds, and the member of the record that it would replace.
+Value unless_replacing(Operands& in) {
+  if (in[1].is_null() || (!in[0].is_null() && to_text(in[0], in.arena()) == to_text(in[1], in.arena()))) return in[0];
+  return in.refuse(1, {"would be replaced by the column of that name in the table of `lookup`",
+                       "add prefix=t_ before `on` to rename the table's columns"});
+}
+
 class ShortWhere final : public Kernel {
  public:
   ShortWhere(std::string_view sign, std::string_view word, bool numeric, ValueRules rules)
@@ -237,6 +244,9 @@ constexpr Function kVerbFunctions[] = {
     {"summand", 1, 1, {}, {}, make_aggregate_input<Besides::kDurations>},
     {"ordered", 1, 1, {}, {}, make_aggregate_input<Besides::kOrderedValues>},
     {"sortable", 1, 1, {}, {}, make_sortable_input},
+    {"ordered_in_one_unit", 1, 1, {}, {}, make_aggregate_input<Besides::kOrderedValues>},
+    {"sortable_in_one_unit", 1, 1, {}, {}, make_sortable_input},
+    {"unless_replacing", 2, 2, {}, {}, by_row<unless_replacing, Need::kNullable, Need::kNullable>},
     {"order_key", 2, 2, {}, Type::kText, by_row<printable_order_key, Need::kNullable>},
     {"where", 4, 4, {}, Type::kBoolean, make_short_where},
     {"change_weight", 1, 1, {}, Type::kInteger, by_row<change_weight, Need::kNullable>, &Rules::has_weights},

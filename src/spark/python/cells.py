@@ -139,6 +139,12 @@ def csv_records(frame: DataFrame, names: list[str], separator: str = ",", quote:
     return frame.where(F.when(is_ordinary, is_whole).otherwise(is_data.otherwise(is_whole)))
 
 
+def without_long_rows(frame: DataFrame, width: int) -> DataFrame:
+    """Stops the job at a row that has extra cells."""
+    wrong = fail("width", "the row ", F.col("line"), f" has more than {width} cells")
+    return frame.where(F.when(F.size("cells") > width, wrong).otherwise(True))
+
+
 def reordered(frame: DataFrame, orders: dict[int, list[int]], separator: str = ",", quote: str = '"') -> DataFrame:
     """Moves the cells of some files, by their numbers, into the order of the first file."""
     cells, line = F.col("cells"), F.col("line")

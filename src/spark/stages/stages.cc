@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "format/text/python_text.h"
+#include "operators/ends/rows/strict_table.h"
 #include "operators/order/limit/limit.h"
 #include "operators/over/spec.h"
 #include "operators/planning/run_rows.h"
@@ -179,7 +180,8 @@ class StageTranslator {
     const VerbProgram first = program_at(next_action(0, frame->input));
     if (table->rows.names.empty() && first.program != nullptr && use_json_reader(*first.program, first.results, frame))
       return Ok();
-    return translate_table_reader(*table, frame);
+    const auto* const strict = options_of<ReadStrictTable>(*reader);
+    return translate_table_reader(*table, strict != nullptr && strict->refuses_long_rows, frame);
   }
 
   // The next program shows what the job calls the values that an aggregate emits.

@@ -184,7 +184,7 @@ class ResultTranslator {
 };
 }  // namespace
 
-Status translate_table_reader(const ReadTable& table, Frame* frame) {
+Status translate_table_reader(const ReadTable& table, bool refuses_long_rows, Frame* frame) {
   const ReadRows& rows = table.rows;
   const RowSyntax& syntax = table.syntax;
   if (syntax.backslashes)
@@ -215,6 +215,7 @@ Status translate_table_reader(const ReadTable& table, Frame* frame) {
       {frame->variable, absl::StrCat(python_strs(rows.names), dialect_arguments(rows.dialect),
                                      rows.has_header ? "" : ", header=False", rows.ragged ? ", ragged=True" : "",
                                      !comment.empty() && syntax.guessed_comment ? ", comment=" + comment : "")});
+  if (refuses_long_rows) frame->assign("without_long_rows", {frame->variable, absl::StrCat(rows.names.size())});
   if (rows.encoding == Encoding::kUtf8) frame->cells.reset();  // These cells have lost any bytes that are not UTF-8.
   return Ok();
 }

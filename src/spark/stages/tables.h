@@ -7,7 +7,7 @@
 
 namespace rs::spark {
 // Removes what is no data from the records of a source, and converts them to UTF-8. Errors: kNotInSpark.
-Status translate_table_reader(const ReadTable& table, Frame* frame);
+Status translate_table_reader(const ReadTable& table, bool refuses_long_rows, Frame* frame);
 // Checks the width of rows that a stage has edited as text.
 void translate_row_check(const ReadRows& check, Frame* frame);
 

@@ -89,6 +89,9 @@ constexpr Function kVerbFunctions[] = {
     {"summand", checked_argument<Value::Accepts::kNumbers>},
     {"ordered", checked_argument<Value::Accepts::kQuantities>},
     {"sortable", checked_argument<Value::Accepts::kAnything>},
+    {"ordered_in_one_unit", checked_argument<Value::Accepts::kQuantities>},
+    {"sortable_in_one_unit", checked_argument<Value::Accepts::kAnything>},
+    {"unless_replacing", [](Arguments arguments) -> StatusOr<Value> { return arguments[0]; }},
     {"order_key", [](Arguments arguments) -> StatusOr<Value> { return arguments[0]; }},
     {"where", short_where},
     {"change_weight", nullptr},
@@ -103,7 +106,8 @@ constexpr Function kVerbFunctions[] = {
 }  // namespace
 
 bool checks_argument(std::string_view function) {
-  return function == "number" || function == "summand" || function == "ordered" || function == "sortable";
+  return function == "number" || function == "summand" || function.starts_with("ordered") ||
+         function.starts_with("sortable");
 }
 
 std::span<const Function> verb_functions() { return kVerbFunctions; }

@@ -97,7 +97,7 @@ StatusOr<SourceTable> recognize_in_stream(const JobSpec& job, const ClientBacken
                                           const std::function<bool()>& cancelled, SubmittedTable* found) {
   found->stream =
       LocalInput::of("standard input", as_text(backend.std_in(), "standard input", "FILE", found->stream_schema.get(),
-                                               avro_reading(job.source, job.rules())));
+                                               reading_of_pipe(job.source, job.rules())));
   RS_ASSIGN_OR_RETURN(head, found->stream->read(kSampleBytes, cancelled));
   found->stream->rewind(head);
   return recognize_table(job, 1, [&](size_t) {

@@ -7,6 +7,7 @@
 #include "operators/aggregate/stats/aggregates.h"
 #include "operators/aggregate/stats/moments.h"
 #include "operators/aggregate/stats/removable.h"
+#include "operators/aggregate/stats/whole_lists.h"
 #include "operators/over/frame_aggregate.h"
 #include "operators/weighted/group_aggregate.h"
 
@@ -122,6 +123,8 @@ constexpr AggregateFunction kTable[] = {
     {{"last"}, kLast, 7, kValue, own_type, kPlaced},
     {{"list"}, kList, 8, kWithLimit, list_type, kListed},
     {{"string_agg"}, kJoinedText, 9, kWithSeparator, fixed_type<TypeKind::kText>, kListed},
+    {{}, kList, stats::kWholeListFrame, kWithLimit, list_type, kListed},
+    {{}, kJoinedText, stats::kWholeTextFrame, kWithSeparator, fixed_type<TypeKind::kText>, kListed},
 };
 
 // A frame is made for each key, so its row is found without a search.

@@ -5,9 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "operators/aggregate/stats/aggregate_table.h"
 #include "operators/aggregate/stats/plan.h"
 #include "operators/aggregate/stats/specs.h"
+#include "operators/aggregate/stats/units.h"
 #include "operators/join/dedup_within.h"
 #include "operators/parse_words.h"
 #include "operators/planning/event_time.h"
@@ -34,6 +36,16 @@ rows::Slot converted(const RowColumn& column, const char* function, RowBuilder* 
   if (is_numeric(column.type) && name != "listed_value") return column.slot;
   if (rows->is_blob(column.declared) && (name == "sortable" || name == "ordered")) return rows->ordered_slot(column);
   return rows->apply(function, column);
+}
+
+rows::Slot aggregated(const RowColumn& column, const char* function, RowBuilder* rows) {
+  const std::string_view name = function;
+  const bool may_have_units = !is_numeric(column.type) && column.type != rows::Type::kTime &&
+                              (column.declared == nullptr || column.declared->kind == DataType::Kind::kAny ||
+                               column.declared->kind == DataType::Kind::kText);
+  if (!rows->rules->rejects_ambiguous_rows || !may_have_units || (name != "sortable" && name != "ordered"))
+    return converted(column, function, rows);
+  return rows->apply(name == "sortable" ? kSortableInOneUnit : kOrderedInOneUnit, column);
 }
 }  // namespace stats
 
@@ -82,7 +94,7 @@ StatusOr<rows::Slot> default_rank(RowBuilder* rows) {
 
 Aggregation simple_aggregation(const std::string& verb, const RowColumn& column, RowBuilder* rows) {
   using enum Aggregation::Kind;
-  if (verb == "min" || verb == "max") return {verb == "min" ? kMin : kMax, stats::converted(column, "ordered", rows)};
+  if (verb == "min" || verb == "max") return {verb == "min" ? kMin : kMax, stats::aggregated(column, "ordered", rows)};
   RS_CHECK(verb == "sum" || verb == "avg", "the other simple aggregates take no number");
   return {verb == "sum" ? kSum : kDecimalAverage, stats::converted(column, "number", rows)};
 }

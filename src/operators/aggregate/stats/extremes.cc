@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "operators/aggregate/stats/aggregates.h"
 #include "operators/aggregate/stats/exact_sum.h"
+#include "operators/aggregate/stats/units.h"
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 
@@ -31,6 +32,7 @@ struct Best {
   bool has_number = false;
   // Without such a number, `mantissa` may have the code of the best word of this type. Worse words need no order key.
   rows::WordType best_word = rows::WordType::kNone;
+  uint8_t units = kNoUnit;
 };
 
 static_assert(sizeof(Best) == 24, "the size counts towards the flushes of a combiner, which a replay must repeat");
@@ -44,8 +46,9 @@ bool may_become_number(const Value& cell) {
 
 class Extreme final : public PerGroup<Best> {
  public:
-  explicit Extreme(const Aggregation& aggregation)
+  Extreme(const Aggregation& aggregation, bool checks_units)
       : spec_(aggregation),
+        checks_units_(checks_units),
         greatest_(spec_.kind == Aggregation::Kind::kMax || spec_.kind == Aggregation::Kind::kArgMax),
         has_order_(spec_.kind == Aggregation::Kind::kArgMin || spec_.kind == Aggregation::Kind::kArgMax) {}
 
@@ -65,13 +68,16 @@ class Extreme final : public PerGroup<Best> {
     if (!has_order_) return for_each_value(in, spec_.argument, [this](Best& best, const Value& x) { add(best, x); });
     for (size_t i = 0; i < in.rows.size(); ++i) {
       const Value &value = in.slots[spec_.argument][in.rows[i]], &order = in.slots[spec_.order][in.rows[i]];
-      if (!rows::is_absent(value) && !rows::is_missing(order)) offer(states_[in.groups[i]], order, value);
+      if (rows::is_absent(value) || rows::is_missing(order)) continue;
+      note_unit(states_[in.groups[i]], order);
+      offer(states_[in.groups[i]], order, value);
     }
   }
 
   void write(GroupId group, PartWriter& out) const override {
     const Best& best = states_[group];
     if (!best.has_number && !best.other) return;
+    if (best.units != kNoUnit) out.part()->append({static_cast<char>(kUnitsPart), static_cast<char>(best.units)});
     if (number_wins(best)) {
       out.put_short_part([&best](char* to) {
         *to = static_cast<char>(best.scale);
@@ -87,6 +93,10 @@ class Extreme final : public PerGroup<Best> {
 
   bool merge(GroupId group, ByteReader& in) override {
     const auto scale = in.fixed<uint8_t>();
+    if (scale == kUnitsPart) {
+      states_[group].units = united_units(states_[group].units, in.fixed<uint8_t>());
+      return in.ok();
+    }
     if (scale != kOtherValue) {
       if (scale > aggregate::kMaxDigits || has_order_) return false;
       offer_number(states_[group], unzigzag(in.varint()), scale);
@@ -105,6 +115,7 @@ class Extreme final : public PerGroup<Best> {
 
   std::optional<Value> result(GroupId group, rows::Arena* arena) const override {
     const Best& best = states_[group];
+    if (best.units == kSeveralUnits) return std::nullopt;
     if (number_wins(best)) return rows::exact_value({best.mantissa, best.scale});
     if (!best.other) return Value();
     const std::optional<Value> value = rows::read_typed(best.other->value, arena);
@@ -113,7 +124,7 @@ class Extreme final : public PerGroup<Best> {
   }
 
  private:
-  static constexpr uint8_t kOtherValue = 0xff;  // In a part, in place of a scale.
+  static constexpr uint8_t kOtherValue = 0xff, kUnitsPart = 0xfe;  // In a part, in place of a scale.
   static constexpr size_t kLongestRepeatedText = 40;
 
   // Returns null if there is no word, or if the best is a zero or NaN of doubles, which have several spellings.
@@ -175,6 +186,7 @@ class Extreme final : public PerGroup<Best> {
     if (value.type == rows::Type::kCell && may_become_number(value)) {
       if (const std::optional<Value> number = rows::as_number(value)) return add(best, *number);
     }
+    note_unit(best, value);
     if (value.data == nullptr) return offer(best, value, value);
     // Neighbouring rows often have the same text, such as a date, whose candidate need not be made again.
     const bool repeats = value.type == previous_.type && value.mark == previous_.mark &&
@@ -191,6 +203,10 @@ class Extreme final : public PerGroup<Best> {
     previous_text_.assign(value.text().substr(0, kLongestRepeatedText));
     if (value.size > kLongestRepeatedText) previous_ = {};
     offer(best, value, value);
+  }
+
+  void note_unit(Best& best, const Value& value) const {
+    if (checks_units_ && best.units != kAmongWords) best.units = united_units(best.units, unit_code(value));
   }
 
   bool is_same_time(const Value& value) const {
@@ -249,7 +265,7 @@ class Extreme final : public PerGroup<Best> {
   }
 
   const Aggregation spec_;
-  const bool greatest_, has_order_;
+  const bool checks_units_, greatest_, has_order_;
   Candidate next_;
   rows::Arena scratch_;
   Value previous_;  // Its text is in previous_text_.
@@ -273,6 +289,10 @@ void end_extreme_rank(const Value& value, bool has_order, std::string* rank) {
 }
 
 std::unique_ptr<Aggregate> make_extreme(const Aggregation& aggregation) {
-  return std::make_unique<Extreme>(aggregation);
+  return std::make_unique<Extreme>(aggregation, false);
+}
+
+std::unique_ptr<Aggregate> make_extreme_in_one_unit(const Aggregation& aggregation) {
+  return std::make_unique<Extreme>(aggregation, true);
 }
 }  // namespace rs::stats

@@ -14,6 +14,7 @@
 #include "operators/aggregate/stats/aggregate_type.h"
 #include "operators/aggregate/stats/plan.h"
 #include "operators/aggregate/stats/specs.h"
+#include "operators/aggregate/stats/units.h"
 #include "operators/aggregate/stats/whole_lists.h"
 #include "operators/parse_words.h"
 #include "operators/planning/passed_times.h"
@@ -192,7 +193,7 @@ class StatsPlanner {
     const auto [known, is_new] = conversions_.try_emplace({conversion, column.slot});
     if (!is_new) return known->second;
     if (known->first.first != "cast_boolean")
-      known->second = stats::converted(column, conversion, &rows_);
+      known->second = stats::aggregated(column, conversion, &rows_);
     else if (column.type == rows::Type::kBoolean)
       known->second = column.slot;
     else

@@ -10,6 +10,7 @@
 #include "operators/aggregate/stats/group_key.h"
 #include "operators/aggregate/stats/groups.h"
 #include "operators/aggregate/stats/results.h"
+#include "operators/aggregate/stats/units.h"
 #include "operators/aggregate/stats/whole_lists.h"
 #include "operators/second_version.h"
 #include "rows/value/convert.h"
@@ -24,8 +25,11 @@ class StatsResults final : public GroupResults {
  public:
   StatsResults(const StatsSpec& spec, Accumulators* to) : spec_(spec), packs_(spec.is_bounded) {
     for (const rows::Slot slot : spec.keys) keys_.push_back(to->append(std::make_unique<KeyType>(slot)));
-    for (const Aggregation& aggregation : spec.aggregations)
-      aggregates_.push_back(to->append(aggregate_of(aggregation.kind).method.for_groups(aggregation)));
+    for (const Aggregation& aggregation : spec.aggregations) {
+      const auto make = needs_one_unit(spec, aggregation) ? make_extreme_in_one_unit
+                                                          : aggregate_of(aggregation.kind).method.for_groups;
+      aggregates_.push_back(to->append(make(aggregation)));
+    }
   }
 
   Status print(std::string_view key, GroupId group, std::vector<std::string_view>* rows) override {
@@ -137,10 +141,19 @@ Status mixed_units(bool has_key, std::string_view key) {
 }
 
 Status missing_result(const Aggregation& aggregation, bool has_key, std::string_view key) {
-  if (!is_whole_list(aggregation)) return mixed_units(has_key, key);
   const std::string place = has_key ? absl::StrCat(" for the key \"", shown_line(key), "\"") : "";
+  if (is_whole_list(aggregation)) return cut_list(aggregation.limit, place);
+  const AggregateFunction& function = aggregate_of(aggregation.kind);
+  if (!function.gives(AggregateMethod::Result::kOneValue)) return mixed_units(has_key, key);
+  return make_error(
+      ErrorId::kValueType,
+      absl::StrCat("`", std::string(function.names[0]), "` has received amounts in different units", place),
+      {{"next", kAdviceOnUnits}});
+}
+
+Status cut_list(int64_t limit, const std::string& place) {
   return make_error(ErrorId::kValueType,
-                    absl::StrCat("a list has reached 1 MiB before its limit of ", aggregation.limit, " values", place),
+                    absl::StrCat("a list has reached 1 MiB before its limit of ", limit, " values", place),
                     {{"next", "lower the limit, or shorten the values, as in list(left(x, 100), 1000)"}});
 }
 

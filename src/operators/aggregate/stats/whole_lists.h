@@ -1,5 +1,6 @@
 // Lists that fail when they reach kListBytes before their limit, instead of leaving out the remaining values.
 #pragma once
+#include <string>
 #include <string_view>
 
 #include "base/status.h"
@@ -16,4 +17,8 @@ inline bool is_whole_list(const Aggregation& aggregation) {
 
 // The error for an aggregate that has no result.
 Status missing_result(const Aggregation& aggregation, bool has_key, std::string_view key);
+Status cut_list(int64_t limit, const std::string& place);  // `place` ends the message.
+
+// The over::WindowCall::Kind of such a list or string_agg.
+constexpr uint8_t kWholeListFrame = 25, kWholeTextFrame = 26;
 }  // namespace rs::stats

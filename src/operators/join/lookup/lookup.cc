@@ -85,6 +85,17 @@ VerbPtr plan_reloading(const VerbCall& call, const LookupWords& words, const row
   return reloading_lookup_verb(std::move(spec));
 }
 
+// A record that the sample has not shown may have a member with the name of an added column. The result is `value`, or
+// refuses the row if that would replace another value. SQL, whose stages have labels, chooses names that no record has.
+rows::Expression without_replacing(rows::Expression value, const std::string& name, const LookupWords& words,
+                                   RowBuilder* builder) {
+  if (!builder->rules->rejects_ambiguous_rows || builder->labels != nullptr || builder->knows_all_names() ||
+      std::ranges::count(words.keys, name, &LookupWords::Key::of_row) > 0)
+    return value;
+  const StatusOr<RowColumn> own = builder->find("json:" + name);
+  return own.ok() ? rows::call_expression("unless_replacing", {std::move(value), column_value(*own)}) : value;
+}
+
 StatusOr<PlannedVerb> plan_lookup(const VerbCall& call, RowBuilder* builder) {
   RS_ASSIGN_OR_RETURN(words, parse_lookup_words(call.argv));
   if (call.table == nullptr || call.table->keys != words.keys.size())
@@ -106,9 +117,13 @@ StatusOr<PlannedVerb> plan_lookup(const VerbCall& call, RowBuilder* builder) {
     step.slots.push_back(added.back().slot);
   }
   if (reloads) {
-    for (const rows::Slot slot : step.slots) builder->add_step(rows::Compute{rows::constant_expression({}), slot});
+    for (const RowColumn& column : added)
+      builder->add_step(
+          rows::Compute{without_replacing(rows::constant_expression({}), column.name, words, builder), column.slot});
   } else {
     builder->add_step(step);
+    for (RowColumn& column : added)
+      column.slot = builder->compute(without_replacing(column_value(column), column.name, words, builder));
   }
   for (const RowColumn& column : added) builder->set(column);
   return PlannedVerb{reloads ? plan_reloading(call, words, step, builder) : nullptr};
