@@ -19,6 +19,13 @@ namespace {
 constexpr std::string_view kTailPositionMark = "HYT1";  // Names the format. Complete or not is the byte after it.
 constexpr uint64_t kTurnBytes = 8u << 20;               // After so many bytes of one file, the others get their turn.
 constexpr size_t kFewTailedFiles = 64;                  // Below this number, removed files are not searched for.
+
+Status removed_file_error(const std::string& message) {
+  return make_error(ErrorId::kSourceVanished, message,
+                    {{"next",
+                      "continue without those lines with --skip-missing, and remove files only after the job "
+                      "has processed them"}});
+}
 }  // namespace
 
 template <class Fields>
@@ -28,6 +35,7 @@ void fields_of(FollowedOffset& file, Fields& f) {
 template <class Fields>
 void fields_of(HydfsTailPosition& position, Fields& f) {
   f(position.complete, position.next_number, position.files);
+  f.tail(position, &HydfsTailPosition::unread);
 }
 
 std::string encode_position(const HydfsTailPosition& position) {
@@ -44,6 +52,7 @@ std::optional<HydfsTailPosition> decode_hydfs_tail_position(std::string_view byt
 HydfsTail::HydfsTail(const SourceContext& context, StorageClient* client)
     : context_(context),
       client_(*client),
+      guards_data_(context.graph.rules().guards_external_data),
       multiline_(Multiline::of(context.graph.source.multiline)),
       files_at_next_search_(kFewTailedFiles) {
   watch_.names = context.graph.source.names;
@@ -58,17 +67,23 @@ HydfsTail::File& HydfsTail::file_of(const FollowedOffset& mark) {
 }
 
 // A file that a later complete position lacks stays known here, and the next search removes it again.
-Status HydfsTail::restore(std::span<const LoggedSource> records) {
-  for (const LoggedSource& logged : records) {
-    const std::optional<HydfsTailPosition> position = decode_hydfs_tail_position(logged.record.position);
-    if (!position)
-      return make_error(ErrorId::kStateDamaged, "could not read the saved positions of the followed files");
-    next_number_ = std::max(next_number_, position->next_number);
-    for (const FollowedOffset& mark : position->files) {
-      File& file = file_of(mark);
-      file.size = file.acknowledged = file.mark.offset = mark.offset;
-    }
+Status HydfsTail::restore_position(std::string_view bytes) {
+  const std::optional<HydfsTailPosition> position = decode_hydfs_tail_position(bytes);
+  if (!position || (!position->unread.empty() && position->unread.size() != position->files.size()))
+    return make_error(ErrorId::kStateDamaged, "could not read the saved positions of the followed files");
+  next_number_ = std::max(next_number_, position->next_number);
+  if (position->complete)
+    for (auto& [number, file] : files_) file.size = file.mark.offset;
+  for (size_t i = 0; i < position->files.size(); ++i) {
+    File& file = file_of(position->files[i]);
+    file.acknowledged = file.mark.offset = position->files[i].offset;
+    file.size = file.mark.offset + (position->unread.empty() ? 0 : position->unread[i]);
   }
+  return Ok();
+}
+
+Status HydfsTail::restore(std::span<const LoggedSource> records) {
+  for (const LoggedSource& logged : records) RS_RETURN_IF_ERROR(restore_position(logged.record.position));
   for (const LoggedSource& logged : records) {
     for (const Split& split : logged.record.shares[0].splits) {
       const auto file = files_.find(split.file);
@@ -78,7 +93,11 @@ Status HydfsTail::restore(std::span<const LoggedSource> records) {
       unacknowledged_.push_back(split);
     }
   }
-  for (const auto& [number, file] : files_) lag_ += file.size - file.acknowledged;
+  for (auto& [number, file] : files_) {
+    lag_ += file.size - file.acknowledged;
+    file.queued = file.has_lines();  // No watch reports it if it has been removed meanwhile.
+    if (file.queued) turns_.push_back(number);
+  }
   return Ok();
 }
 
@@ -109,6 +128,7 @@ void HydfsTail::take_changes(const storage::FileChanges& changes) {
     if (file.removed || change.size <= file.size) continue;
     lag_ += change.size - std::exchange(file.size, change.size);
     file.quiet = false;
+    if (guards_data_) changed_.insert(file.mark.number);
     holding_.erase(file.mark.number);
     if (!std::exchange(file.queued, true)) turns_.push_back(file.mark.number);
   }
@@ -161,8 +181,9 @@ void HydfsTail::release_quiet() {
 }
 
 StatusOr<Offer> HydfsTail::poll(const Demand& demand) {
+  if (positions_due_ == 0) RS_RETURN_IF_ERROR(loss_);
   release_quiet();
-  while (!turns_.empty()) {
+  while (!turns_.empty() && loss_.ok()) {
     if (demand.watermark_of && turn_bytes_ == 0) begin_turn(demand);
     File& file = files_.at(turns_.front());
     if (!file.has_lines() || turn_bytes_ >= kTurnBytes) {
@@ -180,13 +201,14 @@ StatusOr<Offer> HydfsTail::poll(const Demand& demand) {
     if (!lines->fetched) break;
     if (begin == 0) RS_RETURN_IF_ERROR(check_plain_text(file.mark.name, buffer_));
     if (lines->text.empty()) {
-      file.unfinished = file.size;
+      set_unfinished(&file);
       if (multiline_ && !file.quiet) holding_[file.mark.number] = context_.clock->now_ns() + Multiline::kQuietNs;
       continue;
     }
     if (multiline_) multiline_->join({buffer_.data(), lines->text.size()}, true);
     const std::string_view text = first_lines(lines->text, demand.lines);
     file.mark.offset += text.size();
+    if (!multiline_ && text.size() == lines->text.size() && begin + buffer_.size() == file.size) set_unfinished(&file);
     turn_bytes_ += demand.watermark_of && begin == 0 ? kTurnBytes : text.size();  // The first lines tell its time.
     changed_.insert(file.mark.number);
     unacknowledged_.push_back({0, file.mark.number, begin, file.mark.offset});
@@ -204,7 +226,7 @@ void HydfsTail::begin_turn(const Demand& demand) {
   std::rotate(turns_.begin(), lowest, lowest + 1);
 }
 
-// The number of a file is not stored until some of it has been read.
+// The number of a file may not be stored until some of it has been read.
 uint64_t HydfsTail::partition_of(const Split& split) {
   std::string id;
   put_uuid(&id, files_.at(split.file).mark.id);
@@ -230,11 +252,34 @@ void HydfsTail::end_turn() {
   if (file.queued) turns_.push_back(file.mark.number);
 }
 
+void HydfsTail::set_unfinished(File* file) {
+  file->unfinished = file->size;
+  if (guards_data_) changed_.insert(file->mark.number);
+}
+
+// A restarted task knows of the file only from a position, so the job stops only after one that has it is durable. That
+// is so when the engine asks for the next one.
 void HydfsTail::lose(File* file) {
-  context_.note(absl::StrCat("hydfs:", file->mark.name, " was removed before its last ", file->size - file->mark.offset,
-                             " bytes were read"));
+  const std::string message = absl::StrCat("hydfs:", file->mark.name, " was removed before its last ",
+                                           file->size - file->mark.offset, " bytes were read");
+  if (guards_data_) {
+    changed_.insert(file->mark.number);
+    positions_due_ = 2;
+  }
+  if (guards_data_ && !context_.graph.source.skip_missing) {
+    loss_ = removed_file_error(message);
+    return;
+  }
+  context_.note(message);
   lag_ -= std::exchange(file->size, file->mark.offset) - file->mark.offset;
   file->removed = true;
+}
+
+void HydfsTail::add_to_position(const File& file, HydfsTailPosition* position) const {
+  const uint64_t unread = guards_data_ ? file.unread() : 0;
+  if (position->complete && file.mark.offset == 0 && unread == 0) return;
+  position->files.push_back(file.mark);
+  position->unread.push_back(unread);
 }
 
 // The complete positions take no more room, in sum, than the partial ones between them.
@@ -243,12 +288,16 @@ std::string HydfsTail::position() {
   HydfsTailPosition position{.complete = changes >= marks_until_complete_, .next_number = next_number_};
   marks_until_complete_ = position.complete ? files_.size() : marks_until_complete_ - changes;
   if (position.complete) {
-    for (const auto& [number, file] : files_)
-      if (file.mark.offset > 0) position.files.push_back(file.mark);
+    for (const auto& [number, file] : files_) add_to_position(file, &position);
   } else {
-    for (const uint32_t number : changed_) position.files.push_back(files_.at(number).mark);
+    for (const uint32_t number : changed_) add_to_position(files_.at(number), &position);
   }
+  if (std::ranges::all_of(position.unread, [](uint64_t bytes) { return bytes == 0; })) position.unread.clear();
   changed_.clear();
+  if (positions_due_ > 0) {
+    --positions_due_;
+    context_.woken();
+  }
   return encode_position(position);
 }
 
@@ -279,8 +328,15 @@ void HydfsTail::release(const Split& split) {
     file->second.cache.release({split.begin, split.end});
 }
 
-Status HydfsTail::read(const Split& split, Purpose, const Lines& lines) {
+Status HydfsTail::read(const Split& split, Purpose purpose, const Lines& lines) {
   const RangeCache& cache = files_.at(split.file).cache;
+  if (guards_data_ && error_id(cache.status()) == ErrorId::kFileMissing) {
+    const std::string message = absl::StrCat("hydfs:", name(split.file), " was removed before its bytes ", split.begin,
+                                             " to ", split.end, " were committed");
+    if (!context_.graph.source.skip_missing) return removed_file_error(message);
+    if (purpose == Purpose::kProcess) context_.note(message);
+    return Ok();
+  }
   RS_RETURN_IF_ERROR(cache.status());
   cache.copy(split.begin, split.end, &buffer_);
   if (multiline_) multiline_->join(buffer_, true);

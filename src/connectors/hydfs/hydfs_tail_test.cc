@@ -13,6 +13,9 @@ class HydfsTailTest : public SourceRig {
     ASSERT_TRUE(resolve({"tail:hydfs", {{name}}}).ok());
     ASSERT_TRUE(start().ok());
   }
+  void record_idle_epochs() {
+    while (source_->has_moved()) records_.push_back({{.shares = {{}}, .position = source_->position()}});
+  }
 };
 
 TEST_F(HydfsTailTest, ANamedFileHasToExistButAPrefixNeedNot) {
@@ -46,10 +49,58 @@ TEST_F(HydfsTailTest, AFileThatWasCreatedAgainIsReadFromItsStart) {
   EXPECT_EQ(rest(), "two\nthree\n");
 }
 
-TEST_F(HydfsTailTest, BytesThatWereRemovedUnreadAreReported) {
+TEST_F(HydfsTailTest, BytesThatWereRemovedUnreadStopEveryStartUntilTheyAreSkipped) {
   append("logs/a", "one\n");
   append("logs/b", "two\n");
   open("logs/");
+  EXPECT_EQ(next().value(), "one\n");
+  remove("logs/b");
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    EXPECT_EQ(rest(), "");
+    EXPECT_EQ(error_, Ok()) << "the position is recorded first";
+    record_idle_epochs();
+    EXPECT_EQ(error_id(next().status()), ErrorId::kSourceVanished);
+    ASSERT_TRUE(start().ok());
+  }
+  for (const bool skips : {true, false}) {
+    graph_.source.skip_missing = skips;
+    ASSERT_TRUE(start().ok());
+    append("logs/a", "more\n");
+    EXPECT_EQ(rest(), "more\n");
+    record_idle_epochs();
+    EXPECT_EQ(next().status(), Ok());
+    EXPECT_EQ(notes_.size(), 1u);
+  }
+}
+
+TEST_F(HydfsTailTest, AnUnfinishedLineMayBeRemovedWhileTheJobIsStopped) {
+  append("logs/a", "one\ntw");
+  open("logs/");
+  EXPECT_EQ(rest(), "one\n");
+  acknowledge_all();
+  remove("logs/a");
+  ASSERT_TRUE(start().ok());
+  EXPECT_EQ(rest(), "");
+  EXPECT_FALSE(source_->has_moved());
+}
+
+TEST_F(HydfsTailTest, AReplayOfARemovedFileStopsTheJobOrIsSkipped) {
+  append("log", "one\n");
+  open("log");
+  EXPECT_EQ(rest(), "one\n");
+  remove("log");
+  ASSERT_TRUE(start().ok());
+  EXPECT_EQ(error_id(read(split_of(records_[0])).status()), ErrorId::kSourceVanished);
+  graph_.source.skip_missing = true;
+  ASSERT_TRUE(start().ok());
+  EXPECT_EQ(read(split_of(records_[0])).value(), Blocks());
+}
+
+TEST_F(HydfsTailTest, BytesThatWereRemovedUnreadAreReportedIfTheyAreSkipped) {
+  append("logs/a", "one\n");
+  append("logs/b", "two\n");
+  open("logs/");
+  graph_.source.skip_missing = true;
   EXPECT_EQ(next().value(), "one\n");
   remove("logs/b");
   EXPECT_EQ(rest(), "");
