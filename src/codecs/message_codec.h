@@ -30,6 +30,7 @@ struct SchemaOptions {
   DebeziumDecoding debezium = DebeziumDecoding::kNone;
   bool needs_branches = false;  // An encoder refuses a value without a tag if several branches hold it.
   bool ignores_case = false;    // A reader's field also matches in another case. This follows from the revision.
+  bool rejects_nulls = false;   // An encoder never writes a default in place of a null. This does too.
 };
 template <class Fields>
 void fields_of(SchemaOptions& options, Fields& f) {

@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "connectors/backfill_source.h"
 #include "connectors/capture/planned_settings.h"
 #include "connectors/changes.h"
 #include "connectors/empty_source.h"
+#include "connectors/external/guards.h"
 #include "connectors/external/resolve.h"
 #include "connectors/external/source_ends.h"
 #include "connectors/file/sink_task.h"
@@ -148,6 +150,7 @@ ExternalSinkContext JobConnectors::external_context(TaskId task, Incarnation sel
   const SinkSpecPhysical& spec = graph_.tasks[task.value].sink.value();
   ExternalSinkContext context{.end = decode_end(spec.config).value(), .access = cluster_.external};
   context.content = content_of(spec, context.end);
+  if (graph_.rules().guards_external_data) context.end.settings[kGuardsData] = "";
   context.other_tables = tables_committed_by(graph_, task);
   context.layout = cluster_.layout;
   const bool has_one_writer = cluster_.one_writer || spec.keeps_backlog;  // A backlog outlasts its layout.

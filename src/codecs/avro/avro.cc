@@ -55,6 +55,7 @@ class CompiledSchema final : public MessageSchema {
     if (is_wrong_choice(framing)) return wrong_choice();
     RS_CHECK(schema_->reader == nullptr, "a resolved schema only decodes");
     if (encoder_ == nullptr) encoder_ = std::make_unique<Encoder>(Rounding::kRefused, schema_->options.needs_branches);
+    if (schema_->options.rejects_nulls) encoder_->reject_nulls();
     const size_t begin = message->size();
     RS_RETURN_IF_ERROR(encoder_->encode(*schema_->row, json_object, message));
     if (!omits_length(framing)) return Ok();

@@ -219,7 +219,8 @@ bool Encoder::record(const Type& type, const JsonValue& json, Mode mode, size_t 
     const JsonValue &member = (*members)[i], initial{field.default_kind, field.default_text};
     const bool needs_default = is_absent(member) || (member.is_null() && !takes_null(*field.type));
     if (needs_default && mode == Mode::kExact) return in_.misfit(type.title, json);
-    const bool uses_default = needs_default && !is_absent(initial);
+    const bool keeps_null = rejects_nulls_ && mode != Mode::kDefault && !is_absent(member);
+    const bool uses_default = needs_default && !is_absent(initial) && !keeps_null;
     if (!value(*field.type, uses_default ? initial : member, uses_default ? Mode::kDefault : mode, depth + 1))
       return in_.fail_within(type.names.names()[i]);
   }

@@ -17,6 +17,8 @@ inline void put_bytes(std::string_view bytes, std::string* out) {
 class Encoder {
  public:
   explicit Encoder(Rounding rounding, bool needs_branches = false) : in_(rounding), needs_branches_(needs_branches) {}
+  // From now on, a null that its field cannot hold is an error even if the field has a default.
+  void reject_nulls() { rejects_nulls_ = true; }
   // Appends the record. Errors: plain kInvalidArgument, after which `out` is as it was.
   Status encode(const Type& row, std::string_view json_object, std::string* out);
 
@@ -41,6 +43,7 @@ class Encoder {
 
   JsonInput in_;
   const bool needs_branches_;  // See SchemaOptions.
+  bool rejects_nulls_ = false;
   std::string* out_ = nullptr;
   std::string scratch_;
   int64_t work_left_ = 0;  // Without this limit, recursive unions and defaults could take exponential time.

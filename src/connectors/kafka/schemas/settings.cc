@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/fields.h"
 #include "base/quote.h"
+#include "connectors/external/guards.h"
 #include "connectors/external/url.h"
 
 namespace rs {
@@ -24,7 +25,8 @@ SchemaOptions schema_options(const Settings& settings) {
           .tags_all_branches = setting_of(settings, "unions") == "tagged",
           .debezium = !settings.contains(kDecodesDebezium)     ? DebeziumDecoding::kNone
                       : settings.at(kDecodesDebezium) == "all" ? DebeziumDecoding::kAll
-                                                               : DebeziumDecoding::kWithoutJson};
+                                                               : DebeziumDecoding::kWithoutJson,
+          .rejects_nulls = settings.contains(kGuardsData)};
 }
 
 bool names_key_format(const Settings& settings) {
@@ -34,7 +36,7 @@ bool names_key_format(const Settings& settings) {
 
 Settings settings_of_keys(const Settings& settings) {
   Settings keys;
-  for (const char* name : {"registry", kHasFinalTypes, kKeepsBranches, "unions"})
+  for (const char* name : {"registry", kHasFinalTypes, kKeepsBranches, kGuardsData, "unions"})
     if (settings.contains(name)) keys[name] = settings.at(name);
   if (const std::string subject = setting_of(settings, "subject"); subject.starts_with(":."))
     keys["subject"] = subject.substr(0, subject.find(':', 1) + 1);
