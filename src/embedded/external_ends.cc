@@ -4,9 +4,12 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "connectors/capture/table_rows.h"
 #include "connectors/external/configured_connections.h"
+#include "connectors/external/guards.h"
 #include "connectors/external/source_ends.h"
+#include "connectors/kafka/feedback.h"
 #include "embedded/state_record.h"
 #include "io/real/call_threads.h"
 #include "io/real/credential_sources.h"
@@ -56,6 +59,7 @@ StatusOr<ExternalTable> resolve_until_signal(JobSpec job, size_t input, const Ex
   RS_CHECK(job.source_of(input).is_external(), "other sources are resolved elsewhere");
   RS_ASSIGN_OR_RETURN(pinned, with_schema_file(job.source_of(input), job.source_of(input).codec));
   job.source_of(input) = std::move(pinned);
+  if (job.rules().guards_external_data) job.source_of(input).settings[kGuardsData] = "";
   return call_until_signal(
       [job = std::move(job), input, shared] { return resolve_external_table(job, input, shared); });
 }
@@ -111,8 +115,10 @@ StatusOr<std::string> ExternalEnds::resolve_sink(const JobSpec& job, uint32_t br
   RS_ASSIGN_OR_RETURN(content, sink_content(job, branch));
   RS_ASSIGN_OR_RETURN(pinned, with_schema_file(sink_to_resolve(job, branch), job.sink_of(branch).codec));
   return call_until_signal(
-      [address = std::move(pinned), content = std::move(content), shared, codec = sink_codec(job, branch)] {
-        return resolve_external(address, content, shared, codec);
+      [job, address = std::move(pinned), content = std::move(content), shared, branch]() -> StatusOr<std::string> {
+        for (size_t input = 0; input < job.inputs(); ++input)
+          RS_RETURN_IF_ERROR(check_kafka_feedback(job.source_of(input), address, shared.access));
+        return resolve_external(address, content, shared, sink_codec(job, branch));
       });
 }
 

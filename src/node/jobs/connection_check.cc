@@ -5,6 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/kafka/feedback.h"
 #include "control/released/required_level.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/kafka_ends.h"
@@ -64,6 +65,8 @@ StatusOr<JobSpec> try_connections(JobSpec job, const std::string& given_content,
   }
   for (const uint32_t branch : job.sinks()) {
     if (!job.sink_of(branch).is_external()) continue;
+    for (size_t input = 0; input < job.inputs(); ++input)
+      RS_RETURN_IF_ERROR(check_kafka_feedback(job.source_of(input), job.sink_of(branch), shared.access));
     RS_ASSIGN_OR_RETURN(content, content_of_sink(job, branch, branch == 0 ? given_content : ""));
     RS_RETURN_IF_ERROR(
         resolve_external(sink_to_resolve(job, branch), content, shared, sink_codec(job, branch)).status());

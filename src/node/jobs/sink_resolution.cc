@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "connectors/kafka/feedback.h"
 #include "control/submitted_job.h"
 #include "node/jobs/connection_check.h"
 #include "plan/bind/external_plan.h"
@@ -32,10 +33,12 @@ Status SinkResolution::begin(uint32_t branch) {
     return Ok();
   }
   RS_ASSIGN_OR_RETURN(content, sink_content(job_, branch));
-  const auto resolve = [address = sink_to_resolve(job_, branch), content = std::move(content),
-                        codec = sink_codec(job_, branch),
-                        job = branch == 0 ? external_.value() : external_job(deps_, name_)] {
-    return resolve_external(address, content, job, codec);
+  const auto resolve = [job = job_, branch, content = std::move(content),
+                        shared =
+                            branch == 0 ? external_.value() : external_job(deps_, name_)]() -> StatusOr<std::string> {
+    for (size_t input = 0; input < job.inputs(); ++input)
+      RS_RETURN_IF_ERROR(check_kafka_feedback(job.source_of(input), job.sink_of(branch), shared.access));
+    return resolve_external(sink_to_resolve(job, branch), content, shared, sink_codec(job, branch));
   };
   call_.emplace(deps_.external.threads, resolve, deps_.wake);
   return Ok();

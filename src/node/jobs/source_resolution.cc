@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "base/rules.h"
+#include "connectors/external/guards.h"
+
 namespace rs {
 
 SourceResolution::SourceResolution(const JobHost::Deps* deps, ServiceClient* client, const JobSpec& job, size_t input,
@@ -11,7 +14,9 @@ SourceResolution::SourceResolution(const JobHost::Deps* deps, ServiceClient* cli
     resolver_.emplace(client, files::new_uuid(deps->random), nullptr);
     return;
   }
-  const auto resolve = [job, input, shared = external.value()]() -> StatusOr<FoundSource> {
+  JobSpec asked = job;
+  if (job.rules().guards_external_data) asked.source_of(input).settings[kGuardsData] = "";
+  const auto resolve = [job = std::move(asked), input, shared = external.value()]() -> StatusOr<FoundSource> {
     RS_ASSIGN_OR_RETURN(found, resolve_external_table(job, input, shared));
     ExternalInput& own = found.input;
     return FoundSource{{std::move(own.files), std::move(own.config), own.bytes}, std::move(own.dates)};
