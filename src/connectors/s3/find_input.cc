@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <queue>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,6 +11,7 @@
 #include "codecs/codec.h"
 #include "codecs/file_codec.h"
 #include "codecs/packed_file.h"
+#include "connectors/external/guards.h"
 #include "connectors/external/table_inspector.h"
 #include "connectors/s3/key_pattern.h"
 #include "connectors/s3/object_queue.h"
@@ -178,6 +180,24 @@ Status skip_existing(Bucket* bucket, const KeyPattern& pattern, SourceConfig* co
   });
 }
 
+// Sets the overlap to a day, or to as much of it as has few enough objects.
+Status find_overlap(Bucket* bucket, const KeyPattern& pattern, SourceConfig* config) {
+  constexpr int64_t kLongestUploadNs = int64_t{24} * 3600 * kSecond;
+  constexpr size_t kMostExisting = 20'000;
+  std::priority_queue<std::pair<int64_t, uint64_t>> existing;  // The age and the hash of each, with the oldest on top.
+  config->overlap_ns = kLongestUploadNs;
+  RS_RETURN_IF_ERROR(for_each_match(bucket, pattern, [&](const Object& object) {
+    if (object.modified_ns >= config->from_ns || object.modified_ns < config->from_ns - config->overlap_ns) return true;
+    existing.emplace(config->from_ns - object.modified_ns, upload_hash(object));
+    if (existing.size() > kMostExisting) config->overlap_ns = existing.top().first - 1;
+    while (!existing.empty() && existing.top().first > config->overlap_ns) existing.pop();
+    return true;
+  }));
+  for (; !existing.empty(); existing.pop()) config->existing.push_back(existing.top().second);
+  std::ranges::sort(config->existing);
+  return Ok();
+}
+
 // Reads from an object that the job will read. If there is none yet, the newest ignored one gives the header of a
 // table.
 Status try_followed(Bucket* bucket, const ExternalRequest& request, const SourceConfig& config) {
@@ -255,6 +275,9 @@ StatusOr<ExternalInput> find_followed(const ExternalRequest& request) {
   ExternalInput input{.partitions = 1};
   if (start.kind == storage::Start::Kind::kLatest) RS_RETURN_IF_ERROR(skip_existing(&bucket, pattern, &config));
   if (config.objects.size() > kMaxObjects) return too_many_objects(end.url, kMaxObjects);
+  const bool has_begun = start.kind == storage::Start::Kind::kLatest || config.from_ns <= request.wall_ns;
+  if (config.from_ns > 0 && has_begun && end.settings.contains(kGuardsData))
+    RS_RETURN_IF_ERROR(find_overlap(&bucket, pattern, &config));
   RS_RETURN_IF_ERROR(try_followed(&bucket, request, config));
   input.config = encode_config(std::move(config));
   if (input.config.size() > kMaxConfigBytes) return too_many_objects(end.url, kMaxObjects);

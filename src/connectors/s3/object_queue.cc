@@ -26,7 +26,10 @@ uint32_t version_hash(const Object& object) {
 template <class Fields>
 void fields_of(SourceConfig& config, Fields& f) {
   f(choice(config.mode, SourceConfig::Mode::kFollow), config.from_ns, config.objects);
+  f.tail(config, &SourceConfig::overlap_ns, &SourceConfig::existing);
 }
+
+uint64_t upload_hash(const Object& object) { return hash64(object.key, static_cast<uint64_t>(object.modified_ns)); }
 
 std::string encode_config(SourceConfig config) { return std::string(kConfigMark) + write_fields(std::move(config)); }
 
@@ -52,7 +55,10 @@ struct ObjectQueue::Position {
 };
 
 ObjectQueue::ObjectQueue(SourceConfig config)
-    : follows_(config.mode == SourceConfig::Mode::kFollow), from_ns_(config.from_ns) {
+    : follows_(config.mode == SourceConfig::Mode::kFollow),
+      from_ns_(config.from_ns),
+      overlap_ns_(config.overlap_ns),
+      existing_(std::move(config.existing)) {
   for (Object& object : config.objects) {
     if (follows_)
       remember(object);
@@ -145,10 +151,15 @@ void ObjectQueue::acknowledge(const Split& split) {
   RS_CHECK(first_ <= current_, "an acknowledged split has been offered");
 }
 
+bool ObjectQueue::precedes_start(const Object& object) const {
+  if (object.modified_ns >= from_ns_) return false;
+  return object.modified_ns < from_ns_ - overlap_ns_ || std::ranges::binary_search(existing_, upload_hash(object));
+}
+
 ObjectQueue::Listed ObjectQueue::add_listed(Object object) {
   RS_CHECK(follows_ && current_ == end(), "a listing begins when all known objects have been read");
   const uint64_t key = hash64(object.key);
-  if (object.size == 0 || object.modified_ns < from_ns_ || !listed_.insert(key).second) return Listed::kKnown;
+  if (object.size == 0 || precedes_start(object) || !listed_.insert(key).second) return Listed::kKnown;
   if (const auto known = known_.find(key); known != known_.end()) {
     const bool was_missing = missing_.erase(key) > 0;
     if (std::exchange(known->second, version_hash(object)) == version_hash(object)) return Listed::kKnown;

@@ -30,7 +30,12 @@ struct SourceConfig {
   Mode mode = Mode::kInOrder;
   int64_t from_ns = 0;               // kFollow: objects that were modified earlier are ignored.
   std::vector<Object> objects = {};  // The input. With kFollow: further objects to ignore.
+  // S3 dates an upload in parts by its start, so its object may appear later with a time before from_ns. The objects
+  // of so long before that time are therefore ignored only if they existed when the job first started.
+  int64_t overlap_ns = 0;
+  std::vector<uint64_t> existing = {};  // Their upload_hash(), in ascending order.
 };
+uint64_t upload_hash(const Object& object);
 std::string encode_config(SourceConfig config);
 std::optional<SourceConfig> decode_config(std::string_view bytes);
 
@@ -69,9 +74,11 @@ class ObjectQueue {
   bool apply(Position position, bool is_first);
   void remember(const Object& object);
   void keep_lowest_found();
+  bool precedes_start(const Object& object) const;
 
   const bool follows_;
-  const int64_t from_ns_;
+  const int64_t from_ns_, overlap_ns_;
+  const std::vector<uint64_t> existing_;
   std::deque<Object> objects_;  // From the oldest one that may have to be read again.
   uint64_t first_ = 0, current_ = 0, offset_ = 0;
   uint64_t unread_bytes_ = 0;

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "connectors/external/guards.h"
 #include "connectors/s3/fake_server.h"
 #include "connectors/s3/find_input.h"
 #include "format/pack.h"
@@ -164,6 +165,26 @@ TEST_F(S3FollowTest, FromLatestTellsObjectsOfTheSameSecondApart) {
   start({{"from", "latest"}});
   server_.put("in/first", "first\n");
   EXPECT_EQ(read(), "first\n");
+}
+
+TEST_F(S3FollowTest, AnUploadThatEndsAfterTheStartIsReadAlthoughItBeganBefore) {
+  for (const char* from : {"latest", "10m"}) {
+    server_.objects.clear();
+    records_.clear();
+    config_.clear();
+    const int64_t began_ns = server_.now_ns;
+    server_.put("in/old", "old\n");
+    server_.now_ns += kSecond;
+    server_.put("in/last", "last\n");
+    server_.now_ns += 3600 * kSecond;
+    start({{"from", from}, {kGuardsData, ""}});
+    server_.put("in/large", "large\n");
+    server_.objects.at("in/large").modified_ns = began_ns;
+    EXPECT_EQ(read(), "large\n") << from;
+    start();
+    server_.put("in/old", "replaced\n");
+    EXPECT_EQ(read(), "replaced\n") << from;
+  }
 }
 
 TEST_F(S3FollowTest, UnreadObjectsHoldTimeBack) {
