@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/variants.h"
 #include "connectors/kafka/change_topics.h"
 #include "connectors/kafka/schemas/framing.h"
@@ -16,6 +17,10 @@ namespace {
 constexpr int kQuietPollsPerCheck = 20;          // A quiet topic is checked for new partitions about every two seconds.
 constexpr size_t kMostFetchedBytes = 16u << 20;  // Of one call. A short message may be decoded to a long line.
 constexpr uint64_t kExaminedMessages = 100;
+
+uint64_t witness_digest(const KafkaMessage& message) {
+  return hash64(message.value.value_or(""), hash64(message.key.value_or("")));
+}
 }  // namespace
 
 std::string kafka_range_text(const std::string& partition_name, int64_t first, int64_t end) {
@@ -63,6 +68,7 @@ StatusOr<KafkaFetched> KafkaFetcher::fetch(bool seeks_topics) {
   }
   for (auto& [number, partition] : partitions_) {
     partition.run = SIZE_MAX;
+    if (const auto witness = std::exchange(partition.witness, std::nullopt)) fetched_.witnesses.push_back(*witness);
     const auto [known, is_new] = returned_.try_emplace(number, partition.next);
     RS_CHECK(partition.next >= known->second, "a partition never goes back");
     if (is_new || partition.next > known->second) known->second = fetched_.offsets[number] = partition.next;
@@ -122,8 +128,9 @@ Status KafkaFetcher::start_partitions() {
   for (auto& [number, partition] : partitions_) {
     const bool has_more = partition.next < partition.end && !catalog.is_gone(number);
     if (std::exchange(partition.started, has_more) == has_more) continue;
+    const int64_t first = unverified_.contains(number) ? unverified_.at(number).offset : partition.next;
     if (has_more)
-      RS_RETURN_IF_ERROR(consumer_->start(number, catalog.address_of(number), partition.next));
+      RS_RETURN_IF_ERROR(consumer_->start(number, catalog.address_of(number), first));
     else
       consumer_->stop(number);
   }
@@ -146,6 +153,7 @@ Status KafkaFetcher::check_topics(bool seeks_topics) {
     skip_topic(topic);
   }
   if (fetched_.changes) return Ok();
+  RS_RETURN_IF_ERROR(check_witnesses());
   for (auto& [number, partition] : partitions_)
     if (partition.out_of_range) RS_RETURN_IF_ERROR(explain_out_of_range(number, &partition));
   if (catalog.is_finite()) return Ok();
@@ -212,11 +220,38 @@ Status KafkaFetcher::explain_out_of_range(uint32_t number, Partition* partition)
   return Ok();
 }
 
+// The job has seen no message between the witness and its position. A witness that is missing may have been compacted.
+void KafkaFetcher::compare_with_witness(uint32_t number, const KafkaMessage& message) {
+  const KafkaWitness& witness = unverified_.at(number);
+  if (message.offset >= partitions_.at(number).next) {
+    unverified_.erase(number);
+  } else if (message.offset > witness.offset ||
+             (message.offset == witness.offset && witness_digest(message) != witness.digest)) {
+    replaced_.emplace(number, message.offset);
+    polls_until_check_ = 0;
+  }
+}
+
+// REQUIRES: the ids of the topics have been checked, because a topic that was created again has other messages too.
+Status KafkaFetcher::check_witnesses() const {
+  for (const auto& [number, offset] : replaced_) {
+    if (reading_.catalog.is_gone(number)) continue;
+    return make_error(
+        ErrorId::kSourceVanished,
+        "the brokers have lost messages: " + kafka_range_text(reading_.catalog.name_of(number), offset, offset + 1),
+        {{"why", "the job has passed this offset, which now has another message, as after an unclean leader election"},
+         {"next", "start over with --fresh; from=TIME after the source leaves out older messages"}});
+  }
+  return Ok();
+}
+
 void KafkaFetcher::message(uint32_t number, const KafkaMessage& message) {
   Partition& partition = partitions_.at(number);
+  if (unverified_.contains(number)) compare_with_witness(number, message);
   if (message.offset < partition.next || !failure_.ok()) return;
   partition.next = std::min(message.offset + 1, partition.end);
   if (message.offset >= partition.end) return;
+  if (reading_.keeps_witnesses) partition.witness = {number, message.offset, witness_digest(message)};
   MessageLines made;
   failure_ = maker_.make(message, &made);
   if (!failure_.ok() || made.count == 0) return;
@@ -254,12 +289,15 @@ void KafkaFetcher::warn_if_binary(uint32_t number, const KafkaMessage& message, 
 // Control records and aborted messages take offsets, so the last message may lie well before the end.
 void KafkaFetcher::reached_end(uint32_t number, int64_t offset) {
   Partition& partition = partitions_.at(number);
+  // A consumer that began at a witness has not been told whether the job's position still exists.
+  if (unverified_.erase(number) > 0 && offset < partition.next) return out_of_range(number);
   if (!broken(Variant::kKafkaEndsByMessage)) partition.next = std::clamp(offset, partition.next, partition.end);
   fetched_.exhausted.insert(number);
 }
 
 void KafkaFetcher::out_of_range(uint32_t number) {
   Partition& partition = partitions_.at(number);
+  unverified_.erase(number);
   partition.out_of_range = partition.next < partition.end;
 }
 }  // namespace rs

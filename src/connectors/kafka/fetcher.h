@@ -19,7 +19,8 @@ namespace rs {
 struct KafkaReading {
   KafkaCatalog catalog;
   KafkaLineFormat format = {};
-  bool skips_missing = false;  // See SourceBinding::skip_missing.
+  bool skips_missing = false;    // See SourceBinding::skip_missing.
+  bool keeps_witnesses = false;  // See KafkaWitness.
 
   bool skips_deleted_topics() const { return skips_missing && catalog.is_several(); }
   KafkaConsumerOptions consumer_options(bool follows) const {
@@ -36,6 +37,7 @@ struct KafkaFetched {
   std::vector<std::string> skipped = {};     // For the user: the ranges and the topics that were missing.
   std::optional<KafkaChanges> changes = {};  // All changes of the catalog, if there are new ones.
   std::string warning = {};                  // For the user, as when binary messages are read as text.
+  std::vector<KafkaWitness> witnesses = {};  // For the partitions that have had messages.
 };
 
 // Errors: kSourceVanished, and those of the clients. After kServerAway a call can be repeated.
@@ -45,6 +47,8 @@ class KafkaFetcher final : KafkaConsumer::Events {
                const WriterSchemas& known);
   // The first fetch then warns if the job is so far behind that it may have missed tombstones.
   void check_tombstones_at(int64_t wall_ns) { start_wall_ns_ = wall_ns; }
+  // The first fetches then read this message again, and fail if it has been replaced.
+  void verify(const KafkaWitness& witness) { unverified_[witness.partition] = witness; }
   StatusOr<KafkaFetched> fetch(bool seeks_topics);  // Returns what has arrived, or nothing after a short wait.
 
  private:
@@ -52,6 +56,7 @@ class KafkaFetcher final : KafkaConsumer::Events {
     int64_t next = 0, end = INT64_MAX;
     size_t run = SIZE_MAX;  // The index of the run in fetched_ that may take further lines.
     bool started = false, out_of_range = false;
+    std::optional<KafkaWitness> witness = {};  // The last message of this fetch.
   };
   using TopicIndexes = std::map<std::string, uint32_t>;  // The topics of the catalog that are not deleted, by name.
   struct NewTopic {
@@ -62,6 +67,8 @@ class KafkaFetcher final : KafkaConsumer::Events {
   void reached_end(uint32_t number, int64_t offset) override;
   void out_of_range(uint32_t number) override;
   bool is_full() const override;
+  void compare_with_witness(uint32_t number, const KafkaMessage& message);
+  Status check_witnesses() const;
   void warn_if_binary(uint32_t number, const KafkaMessage& message, const MessageLines& made);
   void forget_reading();
   Status read(bool seeks_topics);
@@ -79,6 +86,8 @@ class KafkaFetcher final : KafkaConsumer::Events {
   KafkaLineMaker maker_;
   OffsetsByNumber returned_;  // Where the partitions stand after the calls that succeeded.
   std::map<uint32_t, Partition> partitions_;
+  std::map<uint32_t, KafkaWitness> unverified_;  // The consumer has not come past these yet.
+  OffsetsByNumber replaced_;                     // Where it has found a message that the job has never read.
   std::unique_ptr<KafkaConsumer> consumer_;
   KafkaFetched fetched_;
   size_t fetched_bytes_ = 0;

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/variants.h"
 #include "connectors/capture/planned_settings.h"
+#include "connectors/external/guards.h"
 #include "connectors/kafka/key_schema.h"
 #include "connectors/kafka/schemas/settings.h"
 #include "engine/errors/row_framing.h"
@@ -57,6 +58,7 @@ KafkaSink::KafkaSink(const ExternalSinkContext& context) : context_(context), ba
                                               *std::move(maker), std::move(tables));
   if (may_mislead_consumers(end.settings)) writer->warn_of_partitions();
   if (replays_partitions(end.settings)) writer->watch_partitions();
+  if (replays_partitions(end.settings) && end.settings.contains(kGuardsData)) writer->mark_partitions();
   queue_.emplace(context.access.threads, "kafka-sink", std::move(writer), context.woken);
   reopen(0);
 }

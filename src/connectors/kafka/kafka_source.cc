@@ -26,7 +26,8 @@ KafkaReading kafka_reading(const SourceContext& context, const ExternalEnd& end)
       context.graph.rules().keeps_messages && format.codec != nullptr && !format.envelope && !format.has_changes;
   return {.catalog = {end.url, end.config, reader, static_cast<uint32_t>(std::max<size_t>(sources.size(), 1))},
           .format = std::move(format),
-          .skips_missing = context.graph.source.skip_missing};
+          .skips_missing = context.graph.source.skip_missing,
+          .keeps_witnesses = context.graph.rules().guards_external_data};
 }
 
 std::string lag_group(const ExternalEnd& end) {
@@ -88,6 +89,7 @@ Status KafkaSource::restore(std::span<const LoggedSource> records) {
   };
   if (catalog.topics().empty()) return damaged();
   for (const auto& [number, listed] : catalog.partitions()) partition(number).fetched = listed.begin;
+  std::vector<KafkaWitness> witnesses;
   for (const LoggedSource& logged : records) {
     const std::string& bytes = logged.record.position;
     KafkaSchemasPosition stored = decode_kafka<KafkaSchemasPosition>(bytes).value_or(KafkaSchemasPosition{bytes});
@@ -98,6 +100,7 @@ Status KafkaSource::restore(std::span<const LoggedSource> records) {
       partition(cursor.partition).bytes = cursor.bytes;
     }
     splits_.restore(std::move(position->splits), std::move(stored.schemas));
+    witnesses = std::move(stored.witnesses);
   }
   if (partitions_.size() != catalog.partitions().size()) return damaged();
   OffsetsByNumber offsets;
@@ -108,20 +111,29 @@ Status KafkaSource::restore(std::span<const LoggedSource> records) {
   measure_backlog();
   auto fetcher = std::make_unique<KafkaFetcher>(end_, access_, reading_, std::move(offsets), splits_.schemas());
   if (reading_.format.has_changes) fetcher->check_tombstones_at(context_.clock->wall_ns());
+  for (const KafkaWitness& witness : witnesses) {
+    const auto found = partitions_.find(witness.partition);
+    if (found == partitions_.end() || witness.offset < 0 || witness.offset >= found->second.fetched) return damaged();
+    found->second.witness = witness;
+    fetcher->verify(witness);
+  }
   queue_.emplace(access_.threads, "kafka-fetch", std::move(fetcher), context_.woken);
   return Ok();
 }
 
 std::string KafkaSource::position() {
   KafkaPosition position{.splits = splits_.close_epoch()};
+  KafkaSchemasPosition stored;
   for (auto& [number, each] : partitions_) {
     RS_CHECK(each.offset() >= each.recorded, "a position never goes back");
     each.recorded = each.offset();
     position.cursors.push_back({number, each.recorded, each.bytes});
+    if (each.witness && each.runs.empty()) stored.witnesses.push_back(*each.witness);
   }
   moved_ = false;
-  KafkaSchemasPosition stored{reading_.catalog.encode_position(std::move(position))};
-  if (splits_.schemas().empty() || broken(Variant::kKafkaSchemasNotRecorded)) return std::move(stored.position);
+  stored.position = reading_.catalog.encode_position(std::move(position));
+  if ((splits_.schemas().empty() && stored.witnesses.empty()) || broken(Variant::kKafkaSchemasNotRecorded))
+    return std::move(stored.position);
   for (const WriterSchemaPtr& schema : splits_.schemas()) stored.schemas.push_back(*schema);
   return encode_kafka(std::move(stored));
 }
@@ -234,6 +246,7 @@ void KafkaSource::take_fetched(KafkaFetched fetched) {
     partition(number).fetched = offset;
     partition(number).exhausted = false;
   }
+  for (const KafkaWitness& witness : fetched.witnesses) partition(witness.partition).witness = witness;
   for (const uint32_t number : fetched.exhausted) partition(number).exhausted = true;
   for (KafkaRun& run : fetched.runs) {
     RS_CHECK(run.count > 0 && run.end <= partition(run.partition).fetched, "a run has lines that were fetched");

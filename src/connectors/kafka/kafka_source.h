@@ -49,13 +49,14 @@ class KafkaSource final : public Source {
  private:
   struct Partition {
     std::string name;
-    std::deque<KafkaRun> runs = {};         // Fetched, and not handed out yet.
-    int64_t fetched = 0, recorded = 0;      // The offset after those runs, and the offset in the last position.
-    uint64_t bytes = 0;                     // Handed out in all incarnations.
-    int64_t end = 0;                        // As far as it is known.
-    std::optional<int64_t> end_ns = {};     // When that was the end.
-    std::optional<int64_t> first_end = {};  // The first end that it has heard of since its start or an outage.
-    bool exhausted = false;                 // The last fetch found no further readable message.
+    std::deque<KafkaRun> runs = {};            // Fetched, and not handed out yet.
+    int64_t fetched = 0, recorded = 0;         // The offset after those runs, and the offset in the last position.
+    uint64_t bytes = 0;                        // Handed out in all incarnations.
+    int64_t end = 0;                           // As far as it is known.
+    std::optional<int64_t> end_ns = {};        // When that was the end.
+    std::optional<int64_t> first_end = {};     // The first end that it has heard of since its start or an outage.
+    bool exhausted = false;                    // The last fetch found no further readable message.
+    std::optional<KafkaWitness> witness = {};  // The last message before `fetched`, if it is known.
     int64_t offset() const { return runs.empty() ? fetched : runs.front().first; }
   };
   enum Waiter : size_t { kFetching, kReplaying, kMonitoring, kWaiters };

@@ -336,6 +336,39 @@ TEST_F(KafkaSourceTest, ATruncatedPartitionStopsTheJob) {
   EXPECT_EQ(error_id(error_), ErrorId::kSourceVanished);
 }
 
+TEST_F(KafkaSourceTest, ARestartNoticesATruncationAfterWhichThePartitionHasGrown) {
+  for (const char* value : {"a", "b"}) server_.append("in", 0, value, FakeKafka::Outcome::kCommitted);
+  open();
+  EXPECT_EQ(rest(), "a\nb\n");
+  const FakeKafka::Partition original = topic_.partitions[0];
+  for (const int64_t end : {1, 2, 3}) {
+    for (const int added : {0, 5}) {
+      topic_.partitions[0] = original;
+      std::erase_if(topic_.partitions[0].records, [end](const auto& record) { return record.offset >= end; });
+      topic_.partitions[0].end = end;
+      for (int i = 0; i < added; ++i) server_.append("in", 0, "new");
+      ASSERT_EQ(start(), Ok());
+      EXPECT_EQ(rest(), "");
+      EXPECT_EQ(error_id(error_), ErrorId::kSourceVanished) << end << " " << added;
+    }
+  }
+}
+
+TEST_F(KafkaSourceTest, TheLastMessageThatWasReadMayBeCompactedOrExpire) {
+  server_.append("in", 0, "first");
+  open();
+  EXPECT_EQ(rest(), "first\n");
+  const std::function<void()> changes[] = {[] {}, [this] { topic_.partitions[0].records.pop_back(); },
+                                           [this] { server_.delete_before("in", 0, topic_.partitions[0].end); }};
+  for (const auto& change : changes) {
+    change();
+    server_.append("in", 0, "next");
+    ASSERT_EQ(start(), Ok());
+    EXPECT_EQ(rest(), "next\n");
+    EXPECT_EQ(error_, Ok());
+  }
+}
+
 class KafkaSinkTest : public testing::Test {
  protected:
   KafkaSinkTest() { end_.config = resolve_kafka_sink({end_, server_.access(nullptr)}).value(); }

@@ -114,15 +114,29 @@ void fields_of(KafkaTopicsPosition& stored, Fields& f) {
   f(stored.position, stored.changes);
 }
 
-// It encloses either position of a source that has met schemas of a registry.
+// The last message before a cursor. If a restart finds another one in its place, the partition has been truncated.
+struct KafkaWitness {
+  uint32_t partition = 0;  // As in KafkaCursor.
+  int64_t offset = 0;
+  uint64_t digest = 0;  // Of its key and its value.
+  bool operator==(const KafkaWitness&) const = default;
+};
+template <class Fields>
+void fields_of(KafkaWitness& witness, Fields& f) {
+  f(witness.partition, witness.offset, witness.digest);
+}
+
+// It encloses either position of a source that has met schemas of a registry, or that has witnesses.
 struct KafkaSchemasPosition {
   static constexpr std::string_view kMark = "KFP3";
   std::string position = {};
   std::vector<WriterSchema> schemas = {};  // They include all that the splits of this epoch need.
+  std::vector<KafkaWitness> witnesses = {};
 };
 template <class Fields>
 void fields_of(KafkaSchemasPosition& stored, Fields& f) {
   f(stored.position, stored.schemas);
+  f.tail(stored, &KafkaSchemasPosition::witnesses);
 }
 
 // What a sink found or created when the job first started.
@@ -143,10 +157,13 @@ struct KafkaMarker {
   uint64_t incarnation = 0;
   uint64_t appends = 0;  // How many epochs this incarnation has committed.
   std::string token = {};
+  // With replay=partition: the hash of each topic that has got messages, and how many partitions it had last.
+  std::vector<std::pair<uint32_t, uint32_t>> partitions = {};
 };
 template <class Fields>
 void fields_of(KafkaMarker& marker, Fields& f) {
   f(marker.incarnation, marker.appends, marker.token);
+  f.tail(marker, &KafkaMarker::partitions);
 }
 
 template <class Stored>

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/variants.h"
 #include "connectors/kafka/key_schema.h"
 #include "connectors/kafka/topics.h"
@@ -113,14 +114,25 @@ StatusOr<KafkaMarker> KafkaWriter::find_marker() {
   if (!search.last && oldest > 0) RS_RETURN_IF_ERROR(check_markers_remain(cluster_, topic));
   if (!search.last) return KafkaMarker{};
   hanging_.note_marker();
-  if (std::optional<KafkaMarker> marker = decode_kafka<KafkaMarker>(*search.last)) return *std::move(marker);
-  return make_error(ErrorId::kDataLoss, "the job's marker in " + cluster_.name_of(topic) + " is damaged");
+  std::optional<KafkaMarker> marker = decode_kafka<KafkaMarker>(*search.last);
+  if (!marker) return make_error(ErrorId::kDataLoss, "the job's marker in " + cluster_.name_of(topic) + " is damaged");
+  marked_partitions_.insert(marker->partitions.begin(), marker->partitions.end());
+  return *std::move(marker);
+}
+
+void KafkaWriter::take_partition_count(const std::string& topic, uint32_t count) {
+  uint32_t before = std::exchange(partitions_[topic], count);
+  if (marks_partitions_) before = std::exchange(marked_partitions_[static_cast<uint32_t>(hash64(topic))], count);
+  if (before == 0 || before >= count) return;
+  notes_.push_back("topic " + topic +
+                   " has gained partitions, so keys move, and the consumer of a key's old partition keeps its row; "
+                   "to repair that, update the job so that recopy= names the table");
 }
 
 Status KafkaWriter::examine_partitions(const std::string& topic) {
   if (!(warns_of_partitions_ || watches_partitions_) || partitions_.contains(topic)) return Ok();
   RS_ASSIGN_OR_RETURN(found, cluster_.describe(topic, {.is_expected = true}));
-  partitions_[topic] = found.partitions;
+  take_partition_count(topic, found.partitions);
   if (found.partitions <= 1 || !warns_of_partitions_) return Ok();
   warns_of_partitions_ = false;
   notes_.push_back(
@@ -134,14 +146,10 @@ Status KafkaWriter::examine_partitions(const std::string& topic) {
 Status KafkaWriter::recount_partitions() {
   if (!watches_partitions_ || partitions_.empty()) return Ok();
   const auto next = partitions_.upper_bound(recounted_);
-  auto& [topic, partitions] = *(next == partitions_.end() ? partitions_.begin() : next);
-  recounted_ = topic;
-  const StatusOr<KafkaTopic> found = cluster_.describe(topic, {});
+  recounted_ = (next == partitions_.end() ? partitions_.begin() : next)->first;
+  const StatusOr<KafkaTopic> found = cluster_.describe(recounted_, {});
   if (!found.ok()) return is_outage(found.status()) ? found.status() : Ok();  // Sending reports a missing topic.
-  if (std::exchange(partitions, found->partitions) < found->partitions)
-    notes_.push_back("topic " + topic +
-                     " has gained partitions, so keys move, and the consumer of a key's old partition keeps its row; "
-                     "to repair that, update the job so that recopy= names the table");
+  take_partition_count(recounted_, found->partitions);
   return Ok();
 }
 
@@ -192,7 +200,9 @@ Status KafkaWriter::try_send(std::string_view lines) {
 
 Status KafkaWriter::send_marker(const KafkaMarker& marker) {
   RS_CHECK(producer_ != nullptr && marker.incarnation > 0, "a marker is sent by an incarnation that has fenced");
-  const std::string value = encode_kafka(marker);
+  KafkaMarker stored = marker;
+  stored.partitions.assign(marked_partitions_.begin(), marked_partitions_.end());
+  const std::string value = encode_kafka(std::move(stored));
   const KafkaMessage message{.key = name_, .value = value};
   return producer_->produce(output_.progress_topic, {&message, 1});
 }

@@ -37,6 +37,8 @@ class KafkaWriter {
   void warn_of_partitions() { warns_of_partitions_ = true; }
   // From now on, a topic that gains partitions after it got a message causes a note, because its keys move.
   void watch_partitions() { watches_partitions_ = true; }
+  // From now on, markers hold those numbers, so that a successor notices partitions that were added before its start.
+  void mark_partitions() { marks_partitions_ = true; }
   std::vector<std::string> take_notes() { return std::exchange(notes_, {}); }
 
  private:
@@ -47,6 +49,7 @@ class KafkaWriter {
   Status send_messages(const std::string& topic, std::span<const KafkaMessage> messages, Produce produce);
   Status examine_partitions(const std::string& topic);
   Status recount_partitions();
+  void take_partition_count(const std::string& topic, uint32_t count);
 
   KafkaCluster cluster_;
   const KafkaOutput output_;
@@ -54,10 +57,11 @@ class KafkaWriter {
   const std::unique_ptr<KafkaMessageMaker> maker_;
   const std::unique_ptr<TableTopics> tables_;
   std::set<std::string> prepared_;
-  std::map<std::string, uint32_t> partitions_;  // Their number in each topic that was examined.
-  std::string recounted_;                       // The topic whose partitions were counted last.
+  std::map<std::string, uint32_t> partitions_;      // Their number in each topic that was examined.
+  std::map<uint32_t, uint32_t> marked_partitions_;  // See KafkaMarker::partitions.
+  std::string recounted_;                           // The topic whose partitions were counted last.
   std::vector<std::string> notes_;
-  bool warns_of_partitions_ = false, watches_partitions_ = false;
+  bool warns_of_partitions_ = false, watches_partitions_ = false, marks_partitions_ = false;
   std::unique_ptr<KafkaProducer> producer_;
   HangingCheck hanging_;
   bool needs_keys_ = false;  // The topic is known to be compacted.
