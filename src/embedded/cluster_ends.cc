@@ -1,11 +1,13 @@
 #include "embedded/cluster_ends.h"
 
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/time.h"
+#include "connectors/stream/keyed_sink.h"
 #include "connectors/stream/shipper.h"
 #include "embedded/cluster_queue.h"
 #include "embedded/embedded.h"
@@ -14,6 +16,7 @@
 #include "engine/time/time_paths.h"
 #include "io/real/call_threads.h"
 #include "io/real/host.h"
+#include "io/real/real.h"
 #include "io/real/signals.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/kafka_ends.h"
@@ -136,8 +139,37 @@ StatusOr<ClusterEnds::Clients> ClusterEnds::connect_job(const JobPlan& plan, con
   return clients;
 }
 
+// Returns false if another run on this host writes to one of the job's streams under this label.
+bool ClusterEnds::lock_label(const std::string& label, const Graph& graph) {
+  std::set<Uuid> streams;
+  for (const TaskSpec& task : graph.tasks)
+    if (task.sink && task.sink->mode == SinkMode::kToken && task.sink->connector == "stream")
+      streams.insert(output_stream(*task.sink).id);
+  label_locks_.clear();
+  for (const Uuid& stream : streams) {
+    if (!directory_) directory_ = io::real_directory();
+    const std::string path = absl::StrCat(options_.temp_folder.empty() ? "/tmp" : options_.temp_folder, "/writer-",
+                                          absl::Hex(hash64(label + uuid_text(stream))));
+    StatusOr<std::unique_ptr<OutputLock>> lock = OutputLock::take(path, random_.next(), directory_.get());
+    if (!lock.ok()) return false;
+    label_locks_.push_back(*std::move(lock));
+  }
+  return true;
+}
+
+// Runs at the same time need labels of their own, or the rows of the slower one would be late. Runs after each other
+// share theirs, because readers wait for each label until it is idle. If no lock can be made, the plain label is used.
+std::string ClusterEnds::free_label(const std::string& label, const Graph& graph) {
+  constexpr int kMostRuns = 256;
+  for (int number = 1; number <= kMostRuns; ++number) {
+    std::string numbered = number == 1 ? label : absl::StrCat(label, "+", number);
+    if (lock_label(numbered, graph)) return numbered;
+  }
+  return label;
+}
+
 ClusterAccess ClusterEnds::access(StorageClient* storage, io::CallThreads* threads, const StateJob& record,
-                                  const Graph& graph) const {
+                                  const Graph& graph) {
   std::vector<Uuid> writers;
   writers.reserve(graph.tasks.size());
   for (const TaskSpec& task : graph.tasks)
@@ -154,6 +186,7 @@ ClusterAccess ClusterEnds::access(StorageClient* storage, io::CallThreads* threa
              !options_.state && !paths.empty() && reports_to_streams(graph, {.sequential = true})) {
     label += "/" + std::to_string(hash64(paths.front().text) % 1'000'000);
   }
+  if (!options_.state) label = free_label(label, graph);
   return {.storage = storage,
           .writer_of = [writers](TaskId task) { return writers.at(task.value); },
           .label = std::move(label),

@@ -3,6 +3,7 @@
 #pragma once
 #include "connectors/job_connectors.h"
 #include "embedded/external_ends.h"
+#include "embedded/output_lock.h"
 #include "embedded/run.h"
 #include "embedded/state_record.h"
 #include "io/clock.h"
@@ -42,8 +43,9 @@ class ClusterEnds {
 
  private:
   Uuid new_id();
-  ClusterAccess access(StorageClient* storage, io::CallThreads* threads, const StateJob& record,
-                       const Graph& graph) const;
+  ClusterAccess access(StorageClient* storage, io::CallThreads* threads, const StateJob& record, const Graph& graph);
+  std::string free_label(const std::string& label, const Graph& graph);
+  bool lock_label(const std::string& label, const Graph& graph);
   template <class Function>
   auto wait_on(ClusterQueue& queue, const Function& resolve, int64_t patience_ns) -> decltype(resolve(nullptr));
   template <class Function>
@@ -54,5 +56,7 @@ class ClusterEnds {
   io::Clock& clock_;
   io::Random& random_;
   std::optional<ExternalEnds> external_;
+  std::unique_ptr<io::Directory> directory_;
+  std::vector<std::unique_ptr<OutputLock>> label_locks_;  // One for each stream that a run without a state writes.
 };
 }  // namespace rs
