@@ -257,6 +257,21 @@ def check_tables_from_s3_to_s3(site: Testbed) -> None:
     assert not [key for key in site.s3.keys(bucket, "failed/") if not key.endswith("/")]
 
 
+def check_a_repeated_job_adds_no_parts_in_s3(site: Testbed) -> None:
+    bucket, folder = put_objects(site, {"in.csv": SALES}), site.folder()
+    whole = f"csv:s3://{bucket}/in.csv > json:s3://{bucket}/whole/"
+    daily = f"csv:s3://{bucket}/in.csv | where day = '%s' > json:s3://{bucket}/daily/{{day}}/"
+    for job in (whole, daily % "2026-03-01", daily % "2026-03-02"):
+        answer(site.run(job, cwd=folder, where="local"))
+    before = site.s3.objects(bucket, "")
+    for job in (whole, daily % "2026-03-02"):
+        stops(site.run(job, cwd=folder, where="local"), "RS1131", "remove those parts")
+    assert site.s3.objects(bucket, "") == before
+    for key in site.s3.keys(bucket, "whole/"):
+        site.s3.client().delete_object(Bucket=bucket, Key=key)
+    answer(site.run(whole, cwd=folder, where="local"))
+
+
 def check_a_named_connection_and_its_secret(site: Testbed) -> None:
     bucket, folder = put_objects(site, {"in.csv": SALES}), site.folder()
     server = site.s3.environment()

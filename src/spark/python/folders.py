@@ -21,15 +21,20 @@ SHARE_FOLDER = "use a directory that all machines mount at the same path, or s3:
 def write_folder(run: Run, frame: DataFrame, root: str, parts: Any) -> None:
     """The parts are written into a hidden directory, and get their names only when all of them are complete.
 
-    While that happens, the file _INCOMPLETE exists. Parts of an earlier job are replaced, except in S3.
+    While that happens, the file _INCOMPLETE exists. Parts of an earlier job are replaced. S3 cannot do that safely,
+    so there they stop the job.
     """
     if not root.startswith("s3a:"):
         check_not_read(run, root)
+    elif "_partition" not in frame.columns:
+        check_no_parts(run, root, {""}, parts)
     if root.startswith("file:"):
         return write_local_folder(run, frame, root[5:], parts)
     system, staging = hadoop_path(run, f"{root}/.parts-{run.id}")
     try:
         files = parts(frame, staging.toString())
+        if root.startswith("s3a:"):
+            check_no_parts(run, root, {os.path.dirname(name) for _, name in files}, parts)
         job = run.id[-16:].strip("-")  # In S3 a later job does not repair this one, so it must not remove the mark.
         mark = hadoop_path(run, root + "/_INCOMPLETE" + (f"-{job}" if root.startswith("s3a:") else ""))[1]
         system.create(mark, True).close()
@@ -55,6 +60,20 @@ def check_not_read(run: Run, root: str) -> None:
         if url[:4] == root[:4] and place(url).startswith(place(root) + "/") and server(url) == server(root):
             raise JobError("output is input", f"the input {url.removeprefix('file:')} is in the directory of the output",
                            {"next": "write to another directory"})
+
+
+def check_no_parts(run: Run, root: str, folders: set[str], parts: Any) -> None:
+    """Readers would see the rows of both jobs. Only the partitions that get rows are examined."""
+    def check(folder: str) -> None:
+        url = f"{root}/{folder}".rstrip("/") + "/"
+        system, path = hadoop_path(run, url)
+        names = map(os.path.basename, list_files(run, url, False) if system.exists(path) else ())
+        if any(re.fullmatch(rf"part-.*\.{parts.extension}(\.gz|\.zst)?", name) for name in names):
+            raise JobError("output exists", f"s3{url[3:]} has the parts of an earlier job, which would stay beside the new ones",
+                           {"next": "remove those parts, or write to another prefix"})
+
+    with ThreadPoolExecutor(16) as threads:
+        list(threads.map(check, sorted(folders)))
 
 
 def move_parts(run: Run, root: str, files: list[tuple[str, str]]) -> None:
