@@ -174,6 +174,7 @@ bool BorderCheck::judge_pieces() {
 
 // The output of both pieces is known, so a good program runs only once more.
 void BorderCheck::repeat_sample() {
+  has_repeated_lines_ = true;
   const size_t half = sample_.size();
   sample_ += std::string(sample_);
   pieces_ = {std::string_view(sample_).substr(0, half), std::string_view(sample_).substr(half)};

@@ -22,6 +22,7 @@ class BorderCheck {
 
   // A program that passes then gets the sample twice in one batch, which exposes one that remembers what it has seen.
   void try_repeated_lines() { tries_repeated_lines_ = true; }
+  bool has_repeated_lines() const { return has_repeated_lines_; }  // It has passed all trials before that one.
 
   // True: nothing speaks against the program. False: call again at *wake. kBeyondLine: the borders change its output.
   StatusOr<bool> step(int64_t now_ns, std::span<char> buffer, io::Wake* wake);
@@ -45,6 +46,7 @@ class BorderCheck {
   std::optional<BatchProcess> process_;
   std::string output_;                 // of the current trial
   bool tries_repeated_lines_ = false;  // That trial is still to come.
+  bool has_repeated_lines_ = false;
   int repeats_ = 0;
   int64_t started_ns_ = 0, suspected_ns_ = 0, next_start_ns_ = 0;
 };

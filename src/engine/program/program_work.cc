@@ -236,10 +236,23 @@ class ProgramWork : public StatefulOperator {
     return place_text(place);
   }
 
+  StatusOr<bool> step_check(io::Wake* wake) {
+    StatusOr<bool> passed = check_->step(clock_->now_ns(), buffer_, wake);
+    if (passed.ok() || policy_.refuses_repeated_lines || !check_->has_repeated_lines()) return passed;
+    if (error_id(passed.status()) != ErrorId::kBeyondLine || policy_.outage.events == nullptr) return true;
+    check_from_lines_ = UINT64_MAX;
+    policy_.outage.events->task_noted(
+        policy_.outage.task,
+        absl::StrCat("`", spec_.stage,
+                     "` treats repeated lines differently, but each batch forgets the earlier lines, so the results of "
+                     "this job may be wrong; start a new job with a verb such as `dedup` instead"));
+    return true;
+  }
+
   // Between two runs of the program. Returns true if the epoch needs no further one.
   StatusOr<bool> continue_epoch(io::Wake* wake) {
     if (check_) {
-      const StatusOr<bool> passed = check_->step(clock_->now_ns(), buffer_, wake);
+      const StatusOr<bool> passed = step_check(wake);
       if (!passed.ok() || !*passed) return passed;
       check_.reset();
     }
@@ -295,7 +308,8 @@ class ProgramWork : public StatefulOperator {
 ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, ChunkRouter* router,
                              const Inbox* inbox) {
   ProgramPolicy policy{.tries_borders = graph.rules().checks_batch_borders, .limits = graph.program_limits};
-  policy.tries_repeated_lines = graph.rules().refuses_misleading_jobs;
+  policy.tries_repeated_lines = true;
+  policy.refuses_repeated_lines = graph.rules().refuses_misleading_jobs;
   policy.outage = {world.retry, world.on_cluster, inbox, world.events, task};
   policy.late_rows = router;
   policy.timers_hold_time = graph.rules().holds_watermarks;

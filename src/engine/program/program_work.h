@@ -13,9 +13,10 @@
 
 namespace rs {
 struct ProgramPolicy {
-  bool tries_borders = true;          // See engine/program/border_check.h.
-  bool tries_repeated_lines = false;  // See BorderCheck::try_repeated_lines().
-  int tries = kProgramTries;          // Of a whole batch.
+  bool tries_borders = true;           // See engine/program/border_check.h.
+  bool tries_repeated_lines = false;   // See BorderCheck::try_repeated_lines().
+  bool refuses_repeated_lines = true;  // Otherwise a program that fails only that trial causes a warning.
+  int tries = kProgramTries;           // Of a whole batch.
   ProgramLimits limits = {};
   uint64_t output_bytes = UINT64_MAX;  // The most that one batch may yield.
   ChunkRouter* quarantine = nullptr;   // Takes the lines on which the program fails. Null: they fail the task.

@@ -291,6 +291,7 @@ class ProgramOutageTest : public ProgramWorkTest, JobEvents, ChunkSink {
     work_ = make_program_work(spec_, &chain_, view_.get(), &clock_,
                               {.quarantine = quarantines ? &router_ : nullptr, .outage = outage});
   }
+  JobEvents* events() { return this; }
   void away_for(int64_t seconds) { back_ns_ = clock_.now_ns() + seconds * kSecond; }
   uint64_t quarantined_lines() {
     router_.flush_lines();
@@ -315,6 +316,27 @@ class ProgramOutageTest : public ProgramWorkTest, JobEvents, ChunkSink {
   int64_t back_ns_ = 0;
   uint64_t rows_ = 0;
 };
+
+TEST_F(ProgramOutageTest, AnEarlierJobIsWarnedOfAProgramThatDropsRepeatedLines) {
+  children_.add("once", [](const std::vector<std::string>&) {
+    return [input = std::string()](const io::ProgramIo& io) mutable {
+      input += io.input;
+      if (io.at_end) io.out->append(input == "a\nb\na\nb\n" ? "a\nb\n" : input);
+      return io::ProgramStep{};
+    };
+  });
+  program({"once"});
+  for (const bool refuses : {true, false}) {
+    work_ = make_program_work(
+        spec_, &chain_, view_.get(), &clock_,
+        {.tries_repeated_lines = true, .refuses_repeated_lines = refuses, .outage = {.events = events()}});
+    out_.text.clear();
+    give(1, 0, "a\nb\n");
+    EXPECT_EQ(run(1).ok(), !refuses);
+    EXPECT_EQ(notes_.size(), refuses ? 0U : 1U);
+  }
+  EXPECT_EQ(out_.text, "a\nb\n");
+}
 
 TEST_F(ProgramOutageTest, AnOutageIsWaitedOutAndReported) {
   begin({.for_ms = 60'000}, false);
