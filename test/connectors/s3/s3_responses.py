@@ -2,6 +2,7 @@
 import collections
 import gzip
 import os
+import re
 import time
 from pathlib import Path
 
@@ -144,6 +145,22 @@ def archived_objects_are_named_or_skipped(place):
                        place.log.read_text())
             place.put({"in/new": b"id,note\n3,c\n"})
             place.await_output(b'{"id":3}\n')
+
+
+@test
+def an_upload_in_parts_is_read_although_it_is_dated_before_the_start(place):
+    an_hour_ago = time.strftime("<LastModified>%FT%TZ", time.gmtime(time.time() - 3600)).encode()
+
+    def dated(request, forward):
+        status, headers, content = forward()
+        return status, headers, re.sub(rb"<LastModified>[^<]*", an_hour_ago, content)
+    place.put({"in/old": b"old\n"})
+    with Proxy(SERVER, lambda method, path: dated if is_listing(path) else None) as proxy:
+        job = f"tail:{place.url}/in/ from=10m every=50ms > {place.url}/out/ age=50ms"
+        with place.running(job, AWS_ENDPOINT_URL=proxy.endpoint):
+            eventually("the job follows the prefix", lambda: sum(is_listing(path) for _, path, _ in proxy.requests) > 10)
+            place.put({"in/large": b"large\n"})
+            place.await_output(b"large\n")
 
 
 @test
