@@ -7,6 +7,7 @@ namespace rs {
 namespace {
 class HydfsTailTest : public SourceRig {
  protected:
+  HydfsTailTest() { graph_.revision = kCurrentRevision; }
   void append(const std::string& name, std::string_view text) { storage_.append(Kind::kFile, name, text); }
   void remove(const std::string& name) { storage_.objects.erase({Kind::kFile, name}); }
   void open(const std::string& name) {
@@ -96,11 +97,11 @@ TEST_F(HydfsTailTest, AReplayOfARemovedFileStopsTheJobOrIsSkipped) {
   EXPECT_EQ(read(split_of(records_[0])).value(), Blocks());
 }
 
-TEST_F(HydfsTailTest, BytesThatWereRemovedUnreadAreReportedIfTheyAreSkipped) {
+TEST_F(HydfsTailTest, BytesThatWereRemovedUnreadAreOnlyReportedByAnEarlierJob) {
+  graph_.revision = kRevision050;
   append("logs/a", "one\n");
   append("logs/b", "two\n");
   open("logs/");
-  graph_.source.skip_missing = true;
   EXPECT_EQ(next().value(), "one\n");
   remove("logs/b");
   EXPECT_EQ(rest(), "");

@@ -241,6 +241,7 @@ TEST(KafkaFormats, TheStoredBytesNeverChange) {
 
 class KafkaSourceTest : public SourceRig {
  protected:
+  KafkaSourceTest() { graph_.revision = kCurrentRevision; }
   ~KafkaSourceTest() override { source_.reset(); }
   void open() {
     external_ = server_.access(&threads_);
