@@ -152,7 +152,7 @@ void HydfsTail::forget_removed() {
     }
     for (const uint32_t number : std::exchange(unlisted_, {})) {
       const File& file = files_.at(number);
-      if (file.queued || file.acknowledged < file.mark.offset) continue;
+      if (file.queued || file.acknowledged < file.mark.offset || (guards_data_ && holding_.contains(number))) continue;
       lag_ -= file.size - file.acknowledged;
       numbers_.erase(file.mark.id);
       changed_.erase(number);
@@ -276,7 +276,8 @@ void HydfsTail::lose(File* file) {
 }
 
 void HydfsTail::add_to_position(const File& file, HydfsTailPosition* position) const {
-  const uint64_t unread = guards_data_ ? file.unread() : 0;
+  // A record of several lines that waits for its file to be quiet has not been read either.
+  const uint64_t unread = !guards_data_ ? 0 : holding_.contains(file.mark.number) ? file.size - file.mark.offset : file.unread();
   if (position->complete && file.mark.offset == 0 && unread == 0) return;
   position->files.push_back(file.mark);
   position->unread.push_back(unread);

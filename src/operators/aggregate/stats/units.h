@@ -21,8 +21,8 @@ uint8_t unit_code(const rows::Value& value);
 uint8_t united_units(uint8_t first, uint8_t second);
 
 constexpr char kAdviceOnUnits[] =
-    "keep one unit with `where`, or convert the values to numbers, as in: cast(regexp_extract(x, '[0-9.]+') as double) "
-    "* if(x like '%kg', 1000, 1)";
+    "keep one unit with `where`, or convert the values to numbers; if commas separate thousands, write it like "
+    "cast(regexp_extract(replace(x, ',', ''), '-?[0-9.]+') as double) * if(x like '%kg', 1000, 1)";
 
 // These functions are `sortable` and `ordered` under other names, by which a plan asks for the check of units.
 constexpr char kSortableInOneUnit[] = "sortable_in_one_unit", kOrderedInOneUnit[] = "ordered_in_one_unit";
