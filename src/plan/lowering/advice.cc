@@ -211,6 +211,13 @@ void warn_of_untimed_deletions(const JobSpec& job, std::vector<std::string>* not
   }
 }
 
+void warn_of_results(const JobSpec& job, const LogicalPlan& plan, std::vector<std::string>* notes) {
+  warn_of_stale_results(plan, notes);
+  warn_of_combined_updates(job, plan, notes);
+  warn_of_lines_as_keys(plan, notes);
+  warn_of_untimed_deletions(job, notes);
+}
+
 const char* final_result_advice(const JobSpec& job) {
   return job.unbounded() ? bounded_input_advice(job) : "omit --emit changes";
 }

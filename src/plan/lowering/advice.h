@@ -23,6 +23,7 @@ void warn_of_combined_updates(const JobSpec& job, const LogicalPlan& plan, std::
 void warn_of_lines_as_keys(const LogicalPlan& plan, std::vector<std::string>* notes);
 // Warns of each view whose versions the job reads, since a view does not say when it has deleted a row.
 void warn_of_untimed_deletions(const JobSpec& job, std::vector<std::string>* notes);
+void warn_of_results(const JobSpec& job, const LogicalPlan& plan, std::vector<std::string>* notes);  // All of these.
 // The error for a stage that cannot follow `updating`, whose rows replace earlier ones.
 Status refuse_updates(const JobSpec& job, const std::string& updating, const StageSpec& stage);
 // The error for a join that must know all rows of its second input. `waits_for_right` is that of JoinFacts.

@@ -84,7 +84,7 @@ class Planner {
     plan_.outputs = std::move(logical_.outputs);
     if (job_.describes_outputs) plan_.outputs.resize(job_.stages.size() + 1);
     RS_RETURN_IF_ERROR(check_weights_are_kept(job_, logical_));
-    if (!is_classic()) warn_of_results();
+    if (!is_classic()) warn_of_results(job_, logical_, &plan_.notes);
     RS_RETURN_IF_ERROR(start_inputs());
     place_output(0);
     for (index_ = 0; index_ < job_.stages.size(); ++index_) RS_RETURN_IF_ERROR(lower_stage());
@@ -447,13 +447,6 @@ class Planner {
     }
     planned().kind = "verb";
     return node().is_stateless() ? stateless(stage, node().verb) : aggregate(stage, node().verb);
-  }
-
-  void warn_of_results() {
-    warn_of_stale_results(logical_, &plan_.notes);
-    warn_of_combined_updates(job_, logical_, &plan_.notes);
-    warn_of_lines_as_keys(logical_, &plan_.notes);
-    warn_of_untimed_deletions(job_, &plan_.notes);
   }
 
   bool next_groups_by_key() const {

@@ -115,9 +115,8 @@ bool has_list_with_limit(const StageSpec& stage) {
 // A new job would not notice a header of single letters either, except at the start of a log.
 bool can_miss_changed_header(const OperatorSpecPtr& reader) {
   const ReadTable* const table = read_table_of(*reader);
-  const ReadRows* const rows = table != nullptr ? &table->rows : options_of<ReadRows>(*reader);
-  if (rows == nullptr || rows->only_checks || !rows->has_header || rows->names.size() != 2) return false;
-  return (table != nullptr && table->live) || rows->names[0].size() > 1 || rows->names[1].size() > 1;
+  if (table == nullptr || !table->rows.has_header || table->rows.names.size() != 2) return false;
+  return table->live || table->rows.names[0].size() > 1 || table->rows.names[1].size() > 1;
 }
 
 bool reads_two_columns(const TaskSpec& task) {

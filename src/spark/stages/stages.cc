@@ -10,13 +10,13 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "format/text/python_text.h"
-#include "operators/ends/rows/strict_table.h"
 #include "operators/order/limit/limit.h"
 #include "operators/over/spec.h"
 #include "operators/planning/run_rows.h"
 #include "operators/spark_writer.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/partitioned_output.h"
+#include "plan/sample/short_rows.h"
 #include "plan/syntax/spelling.h"
 #include "rows/value/convert.h"
 #include "spark/stages/groups.h"
@@ -180,8 +180,7 @@ class StageTranslator {
     const VerbProgram first = program_at(next_action(0, frame->input));
     if (table->rows.names.empty() && first.program != nullptr && use_json_reader(*first.program, first.results, frame))
       return Ok();
-    const auto* const strict = options_of<ReadStrictTable>(*reader);
-    return translate_table_reader(*table, strict != nullptr && strict->refuses_long_rows, frame);
+    return translate_table_reader(*table, has_only_short_rows(job_.source_of(frame->input).options), frame);
   }
 
   // The next program shows what the job calls the values that an aggregate emits.
