@@ -277,7 +277,9 @@ void HydfsTail::lose(File* file) {
 
 void HydfsTail::add_to_position(const File& file, HydfsTailPosition* position) const {
   // A record of several lines that waits for its file to be quiet has not been read either.
-  const uint64_t unread = !guards_data_ ? 0 : holding_.contains(file.mark.number) ? file.size - file.mark.offset : file.unread();
+  const uint64_t unread = !guards_data_                         ? 0
+                          : holding_.contains(file.mark.number) ? file.size - file.mark.offset
+                                                                : file.unread();
   if (position->complete && file.mark.offset == 0 && unread == 0) return;
   position->files.push_back(file.mark);
   position->unread.push_back(unread);

@@ -31,7 +31,8 @@ Status wrong_row_width(std::string_view row, size_t cells, size_t columns) {
                    columns == 1 ? " column" : " columns"),
       {{"tuple", shown_line(row)},
        {"next", absl::StrCat(comment_advice(row), cells > columns ? "quote cells that contain the separator; " : "",
-                             "accept such rows with csv:FILE ragged=", cells > columns ? "true" : "short, or ragged=true in a job of an older version",
+                             "accept such rows with csv:FILE ragged=",
+                             cells > columns ? "true" : "short, or ragged=true in a job of an older version",
                              ", or set them aside with --on-error quarantine")}});
 }
 

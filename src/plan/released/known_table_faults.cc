@@ -148,7 +148,8 @@ std::vector<std::string> known_table_faults(const JobSpec& job, const Graph& gra
     faults.emplace_back("null_padding ignores the extra cells of a row that is too long");
   if (!rules.refuses_misleading_jobs && std::ranges::any_of(job.stages, has_list_with_limit))
     faults.emplace_back("a list with a limit is cut at 1 MiB");
-  if (!rules.rejects_ambiguous_rows && (job.unbounded() || job.reads_stdin()) && std::ranges::any_of(graph.tasks, reads_two_columns))
+  if (!rules.rejects_ambiguous_rows && (job.unbounded() || job.reads_stdin()) &&
+      std::ranges::any_of(graph.tasks, reads_two_columns))
     faults.emplace_back("a changed header of a table with two columns is read as a row");
   return faults;
 }

@@ -12,10 +12,10 @@ namespace {
 constexpr uint8_t kDurationUnit = 1;
 // Their codes follow that of durations, so new ones go to the end.
 constexpr std::string_view kKnownUnits[] = {
-    "$",   "\u20ac", "\u00a3", "\u00a5", "\u20b9", "\u20a9", "\u20bd", "CHF", "%",
-    "B",   "mg",     "g",      "kg",     "t",      "lb",    "oz",      "mm",     "cm",  "km",  "in",
-    "ft",  "mi",     "ml",     "cl",     "dl",     "l",      "W",       "kW",     "MW",  "Wh",  "kWh",
-    "MWh", "Hz",     "kHz",    "MHz",    "GHz",    "km/h",   "mph",    "\u00b0C", "\u00b0F"};
+    "$",   "\u20ac", "\u00a3", "\u00a5", "\u20b9", "\u20a9", "\u20bd", "CHF", "%",       "B",
+    "mg",  "g",      "kg",     "t",      "lb",     "oz",     "mm",     "cm",  "km",      "in",
+    "ft",  "mi",     "ml",     "cl",     "dl",     "l",      "W",      "kW",  "MW",      "Wh",
+    "kWh", "MWh",    "Hz",     "kHz",    "MHz",    "GHz",    "km/h",   "mph", "\u00b0C", "\u00b0F"};
 constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
     {"USD", "$"}, {"EUR", "\u20ac"}, {"GBP", "\u00a3"}, {"lbs", "lb"}, {"L", "l"}};
 
@@ -35,9 +35,11 @@ uint8_t unit_code(const rows::Value& value) {
   if (reading.kind == kDuration) return reading.value.integer != 0 ? kDurationUnit : kNoUnit;
   if (reading.kind != kNumber || rows::to_double(reading.value) == 0) return kNoUnit;
   // A seat such as 12B is no number of bytes.
-  if (is_text && value.text().ends_with('B') && absl::ascii_isdigit(value.text()[value.text().size() - 2])) return kNoUnit;
+  if (is_text && value.text().ends_with('B') && absl::ascii_isdigit(value.text()[value.text().size() - 2]))
+    return kNoUnit;
   const auto* const synonym = std::ranges::find(kSynonyms, reading.unit, [](const auto& pair) { return pair.first; });
-  const auto* const unit = std::ranges::find(kKnownUnits, synonym != std::end(kSynonyms) ? synonym->second : reading.unit);
+  const auto* const unit =
+      std::ranges::find(kKnownUnits, synonym != std::end(kSynonyms) ? synonym->second : reading.unit);
   return unit == std::end(kKnownUnits) ? kNoUnit : static_cast<uint8_t>(kDurationUnit + 1 + (unit - kKnownUnits));
 }
 
