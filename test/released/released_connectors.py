@@ -1,4 +1,4 @@
-"""The cases of test/released/run whose jobs use Kafka, PostgreSQL and S3.
+"""The cases of test/released/run whose jobs use Kafka, PostgreSQL and S3, and the servers of all cases.
 
 A case is stored together with what its jobs left in the servers: a dump of its schema, and its objects with their metadata. A job
 recognizes a topic by an id that cannot be chosen, so the archive also holds the broker's data directory, as the case `broker`.
@@ -22,8 +22,10 @@ from harness.checks import PATIENCE_S, check, eventually
 from harness.faults.job_faults import ENDED, Json
 from harness.real_cluster import Cluster
 from harness.servers import postgres_server, s3_server
+from harness.servers.iceberg_server import IcebergServer
 from harness.servers.kafka_server import KafkaServer
 from harness.servers.kafka_topics import Topics
+from harness.servers.mysql_server import MysqlServer
 from harness.servers.servers import SKIPPED, Unavailable  # noqa: F401
 from released.released_stores import (CLOSING, QUARANTINED, ROWS, SIXTH, TIMED, WINDOW, check_lines, check_no_damage, nodes,
                                       pack, read, text, unpack, window_sums, write)
@@ -60,8 +62,9 @@ def logical_database() -> postgres_server.PostgresServer:
 @contextlib.contextmanager
 def recording_servers(archive: tarfile.TarFile, private: list[str]) -> Iterator[None]:
     """Runs empty servers, and adds the broker's data to the archive at the end, without the indexes that it can rebuild."""
-    with KafkaServer() as broker, logical_database() as database, s3_server.S3Server() as store:
-        SERVERS.update(kafka=broker, postgres=database, s3=store)
+    with KafkaServer() as broker, logical_database() as database, s3_server.S3Server() as store, \
+            MysqlServer() as mysql, IcebergServer(database, store) as catalog:
+        SERVERS.update(kafka=broker, postgres=database, s3=store, mysql=mysql, iceberg=catalog)
         yield
         broker.kill()
         with contextlib.chdir(broker.configuration()["log.dirs"]):
@@ -82,12 +85,15 @@ def restored_servers(kinds: set[str], commit: str, binary: str) -> Iterator[dict
     if kinds and not has_connectors(binary):
         yield dict.fromkeys(kinds, "this build has no connectors")
         return
-    makers = {"kafka": lambda: StoredBroker(commit), "postgres": logical_database, "s3": s3_server.S3Server}
+    makers = {"kafka": lambda: StoredBroker(commit), "postgres": logical_database, "s3": s3_server.S3Server,
+              "mysql": MysqlServer, "iceberg": lambda: IcebergServer(SERVERS["postgres"], SERVERS["s3"])}
     unavailable = {}
     SERVERS.clear()
     with contextlib.ExitStack() as stack:
-        for kind in sorted(kinds):
+        for kind in filter(kinds.__contains__, makers):
             try:
+                if kind == "iceberg" and unavailable.keys() & {"postgres", "s3"}:
+                    raise Unavailable("the catalog needs PostgreSQL and S3")
                 SERVERS[kind] = stack.enter_context(makers[kind]())
             except Unavailable as reason:
                 unavailable[kind] = str(reason)
@@ -101,7 +107,8 @@ def connect(c: Cluster, bucket: str) -> None:
         "postgres": lambda server: {"host": "127.0.0.1", "port": server.port, "database": postgres_server.DATABASE,
                                     "user": postgres_server.USER, "password": postgres_server.PASSWORD, "sslmode": "disable"},
         "s3": lambda server: {"bucket": bucket, "endpoint": server.endpoint, "region": "us-east-1",
-                              "access_key_id": s3_server.ACCESS_KEY, "secret_access_key": s3_server.SECRET_KEY}}
+                              "access_key_id": s3_server.ACCESS_KEY, "secret_access_key": s3_server.SECRET_KEY},
+        "mysql": MysqlServer.connection, "iceberg": IcebergServer.connection}
     path = c.environment["RAINSTORM_CONNECTIONS"] = c.path("connections.yaml")
     write(path, json.dumps({kind: {"type": kind, **settings[kind](server)} for kind, server in SERVERS.items()}), 0o600)
 

@@ -23,8 +23,9 @@ from harness.faults.job_faults import JobFaults, kill
 from harness.paths import ROOT
 from harness.real_cluster import Cluster
 
-RELEASES = ["3643c36", "76c4492", "6f22c2c", "2f7ebac", "88caca2", "fcdbb87", "269d8a2", "ff09930", "3a454d8", "463bf68"]
-FIRST, SECOND, THIRD, FOURTH, _, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH = RELEASES
+RELEASES = ["3643c36", "76c4492", "6f22c2c", "2f7ebac", "88caca2", "fcdbb87", "269d8a2", "ff09930", "3a454d8", "463bf68",
+            "305713a"]
+FIRST, SECOND, THIRD, FOURTH, _, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH = RELEASES
 FOLDER = Path("/tmp/rainstorm-released")
 OMITTED = {"key", "token", "password", "address", "peers", "dev.lock", "node.log"}
 INPUT_TIME_S = 1_700_000_000  # A whole second, which tar restores exactly.

@@ -28,7 +28,7 @@ REMAINING = [row for row in ROWS if row[0] > 90 or (row[0] + 10) % 3]  # The row
 
 
 def on_tables(operator: str, query: str, *forms: str, setting: str = "") -> OperatorState:
-    return OperatorState(operator, f"{TABLES} {setting} COPY ({query}) TO '{WEIGHTS}'", forms, "durable.commit-durable:110",
+    return OperatorState(operator, f"{TABLES} {setting} COPY ({query}) TO '{WEIGHTS}'", forms, "durable.commit-durable:50",
                          TENTH)
 
 
@@ -68,16 +68,16 @@ class ChangingViews:
         CREATE INDEX ON gaps (color)"""
 
     def __init__(self, step: str) -> None:
-        self.name, self.failpoint = f"changing_views_{step.replace('-', '_')}", f"durable.{step}:250"
+        self.name, self.failpoint = f"changing_views_{step.replace('-', '_')}", f"durable.{step}:60"
 
     def store(self, c: Cluster) -> Json:
         write("changes.csv", text(CHANGES))
         c.run("sql", "--state", "./state", "--listen", "0", "--rate", "20/s", self.SCRIPT, wanted=-signal.SIGKILL,
               failpoint=self.failpoint)
         check_forms("kept-rows", "views", "weighted-join", "weighted-stats")
-        return {}
+        return {"has_circuit": True}  # Release 0.5.0 has a task for each operator, and has left no such fact.
 
-    def verify(self, c: Cluster, _facts: Json) -> None:
+    def verify(self, c: Cluster, facts: Json) -> None:
         groups = {color: [n for n, each, _ in REMAINING if each == color] for color in COLORS}
         jobs: list[subprocess.Popen[bytes]] = []
         with serving(c, script=self.SCRIPT, started=jobs.append) as url:
@@ -86,7 +86,8 @@ class ChangingViews:
             await_answer(psql(url), "SELECT gap FROM gaps WHERE color = 'red'",
                          [str(max(groups["red"]) - n) for n in groups["red"]])
             await_answer(psql(url), "SELECT min(epoch) > 10 FROM rainstorm_views", ["t"])
-            check("join.0" in thread_names(jobs[0].pid), "the job resumes with the tasks that it had")
+            check(("join.0" in thread_names(jobs[0].pid)) != facts.get("has_circuit", False),
+                  "the job resumes with the tasks that it had")
         self.check_update(c)
 
     def check_update(self, c: Cluster) -> None:
