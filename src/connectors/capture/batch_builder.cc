@@ -8,12 +8,14 @@
 
 namespace rs::postgres {
 BatchBuilder::BatchBuilder(const std::vector<SourceInput>& inputs, bool is_holding) : is_holding_(is_holding) {
-  for (const SourceInput& input : inputs) parts_.push_back({input.is_dropped});
+  for (const SourceInput& input : inputs)
+    parts_.push_back({input.is_dropped, input.has_deletion_times && input.table.follows_truncate});
 }
 
 void BatchBuilder::add(size_t place, std::string_view lines) {
   parts_.at(place).lines.append(lines);
   bytes_ += lines.size();
+  has_versions_ |= parts_[place].keeps_versions;
 }
 
 // Control lines take effect before the rows of their epoch, so the earlier rows of this batch are dropped here.
@@ -45,6 +47,7 @@ LineBatch BatchBuilder::take(bool holds, ReadPosition position) {
     batch.has_controls |= lines.size() > row_bytes;
   }
   bytes_ = 0;
+  has_versions_ = false;
   is_holding_ = holds;
   releases_ += holds ? 0 : 1;
   return batch;

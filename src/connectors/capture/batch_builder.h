@@ -20,6 +20,8 @@ class BatchBuilder {
 
   size_t bytes() const { return bytes_; }
   bool is_holding() const { return is_holding_; }
+  // True if the batch must end before the next transaction, whose TRUNCATE would drop what a temporal join needs.
+  bool has_versions() const { return has_versions_; }
   uint64_t releases() const { return releases_; }  // The number of batches that were not held.
   // With `holds`, the job holds these lines back. Otherwise it applies them, together with all that it holds.
   LineBatch take(bool holds, ReadPosition position);
@@ -27,6 +29,7 @@ class BatchBuilder {
  private:
   struct Part {
     bool is_dropped = false;
+    bool keeps_versions = false;  // A temporal join reads the table, and the job expects it to be truncated.
     std::string lines = {};
     std::set<std::string> controls = {};  // Those that clear.
   };
@@ -34,6 +37,7 @@ class BatchBuilder {
   std::vector<Part> parts_;
   size_t bytes_ = 0;
   bool is_holding_;
+  bool has_versions_ = false;
   uint64_t releases_ = 0;
 };
 }  // namespace rs::postgres

@@ -73,6 +73,7 @@ class LogFetcher final : public postgres::Fetcher {
     opening_.reset();
     copier_.end();
     upstream_.reset();
+    postponed_.reset();
     streamed_ = {};
     is_in_transaction_ = is_silent_ = false;
   }
@@ -227,6 +228,8 @@ class LogFetcher final : public postgres::Fetcher {
   }
 
   StatusOr<bool> read_log() {
+    if (const std::optional<LogEntry> begin = std::exchange(postponed_, std::nullopt))
+      RS_RETURN_IF_ERROR(take_entry(*begin));
     for (size_t count = 0; count < kMostEntriesAtOnce; ++count) {
       const StatusOr<const LogEntry*> entry = upstream_->receive(count == 0 || is_in_transaction_);
       if (error_id(entry.status()) == ErrorId::kSourceVanished)
@@ -234,6 +237,10 @@ class LogFetcher final : public postgres::Fetcher {
       RS_RETURN_IF_ERROR(entry.status());
       is_silent_ = *entry == nullptr;
       if (is_silent_) break;
+      if ((*entry)->kind == LogEntry::Kind::kBegin && builder_.has_versions() && !holds()) {
+        postponed_ = **entry;
+        break;
+      }
       RS_RETURN_IF_ERROR(take_entry(**entry));
       if (builder_.bytes() >= (is_in_transaction_ ? 2 : 1) * batch_bytes_) break;
       if (is_in_transaction_) continue;
@@ -361,6 +368,7 @@ class LogFetcher final : public postgres::Fetcher {
   LogState log_;       // As of the last look.
   LogPlace streamed_;  // The stream has sent all transactions before it.
   std::optional<Opening> opening_;
+  std::optional<LogEntry> postponed_;  // It begins the first transaction of the next batch.
   bool has_caught_up_ = false, has_lost_changes_ = false;
   bool is_in_transaction_ = false, is_silent_ = false;
   bool is_repeated_ = false, is_xa_ = false;  // Of that transaction.

@@ -73,7 +73,7 @@ class ChangeFetcher final : public Fetcher {
     upstream_.reset();
     overlap_.reset();
     just_described_ = 0;
-    is_streaming_ = is_in_transaction_ = false;
+    is_streaming_ = is_in_transaction_ = is_begin_postponed_ = false;
   }
 
   Status advance(const FetchRequest& request, Fetched* fetched) {
@@ -248,6 +248,7 @@ class ChangeFetcher final : public Fetcher {
   StatusOr<bool> read_stream(bool waits) {
     if (!is_streaming_) RS_RETURN_IF_ERROR(start_stream());
     const bool is_catching_up = awaits_stream();
+    if (std::exchange(is_begin_postponed_, false)) RS_RETURN_IF_ERROR(take_message());
     uint64_t generation = 0;
     for (size_t count = 0; count < kMostMessagesAtOnce; ++count) {
       if (generation != tables_.generation()) {
@@ -260,6 +261,8 @@ class ChangeFetcher final : public Fetcher {
       is_silent_ = !bytes;
       if (is_silent_) break;
       if (!decode_stream_message(*bytes, &message_)) return malformed_stream();
+      is_begin_postponed_ = message_.kind == MessageKind::kBegin && builder_.has_versions() && !holds();
+      if (is_begin_postponed_) break;
       RS_RETURN_IF_ERROR(take_message());
       if (builder_.bytes() >= (is_in_transaction_ ? 2 : 1) * batch_bytes_ || (is_catching_up && !awaits_stream()) ||
           (builder_.is_holding() && !is_in_transaction_ && !holds()))
@@ -424,6 +427,7 @@ class ChangeFetcher final : public Fetcher {
   uint64_t described_ = 0;
   ChangePlace place_;
   StreamMessage message_;
+  bool is_begin_postponed_ = false;  // message_ begins the first transaction of the next batch.
 };
 }  // namespace
 
