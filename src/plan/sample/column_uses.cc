@@ -9,8 +9,11 @@
 #include "absl/strings/str_join.h"
 #include "operators/aggregate/stats/aggregate_table.h"
 #include "operators/operands.h"
+#include "operators/over/plan_call.h"
 #include "operators/registry.h"
+#include "rows/expr/over.h"
 #include "rows/expr/syntax.h"
+#include "rows/expr/window_names.h"
 
 namespace rs {
 namespace {
@@ -39,7 +42,11 @@ class ColumnUseFinder {
     if (verb->type == kFilter && !verb->compares) return true;
     stage_ = &stage;
     const std::vector<rows::ListItem> items = listed_items(stage);
-    for (const rows::ListItem& item : items) visit(item.value);
+    assigned_.clear();
+    for (const rows::ListItem& item : items) {
+      visit(item.value);
+      if (item.name) assigned_.insert(*item.name);
+    }
     for (const rows::ListItem& item : items) add_item(*verb, item.value);
     if (verb->type == kAggregate && !verb->reads_text) note_simple_keys();  // Only `stats` reads expressions.
     if (verb->type == kSort || verb->type == kTop || groups_rows(verb->type)) keys_.clear();
@@ -97,7 +104,27 @@ class ColumnUseFinder {
            (function->kind == kMin || function->kind == kMax || function->kind == kArgMin || function->kind == kArgMax);
   }
 
+  void visit_window_call(const Syntax& tree) {
+    const auto is_assigned = [this](const Syntax* column) { return assigned_.contains(column->text); };
+    if (std::ranges::any_of(rows::columns_in(tree), is_assigned)) return;
+    const rows::CallClauses clauses = rows::clauses_of(tree);
+    const Syntax& function = *clauses.function;
+    for (const Syntax& argument : function.arguments) visit(argument);
+    const size_t own_keys = keys_.size();
+    for (const Syntax& key : clauses.partition) keys_.push_back(origin_of(key).column);
+    const std::string_view base = rows::aggregate_in_window_name(function.text);
+    const size_t sizes = function.text.starts_with(rows::kMovingPrefix) ? 1 : 0;
+    if (is_extreme(base.empty() ? function.text : base) && function.arguments.size() > sizes && !clauses.filter)
+      note(Kind::kOrder, function.arguments[function.arguments.size() - 1 - sizes]);
+    for (const rows::OrderKey& key : clauses.order) {
+      note(Kind::kOrder, *key.value);
+      keys_.push_back(origin_of(*key.value).column);
+    }
+    keys_.resize(own_keys);
+  }
+
   void visit(const Syntax& tree) {
+    if (over::is_window_call(tree)) return visit_window_call(tree);
     for (const Syntax& argument : tree.arguments) visit(argument);
     if (tree.arguments.empty()) return;
     if (tree.kind == Syntax::Kind::kCoalesce || tree.text == "is_null") note(Kind::kNullTest, tree.arguments[0]);
@@ -138,6 +165,7 @@ class ColumnUseFinder {
   std::map<std::string, Origin> origins_;  // Of the names that stages have given.
   std::vector<std::string> keys_, fixed_;
   std::set<std::string> filtered_;
+  std::set<std::string> assigned_;  // By the earlier items of the stage, whose values the later ones may see.
   bool has_all_rows_ = true;
 };
 }  // namespace

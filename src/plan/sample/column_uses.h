@@ -10,7 +10,7 @@
 namespace rs {
 struct ColumnUse {
   enum class Kind : uint8_t {
-    kOrder,      // By min, max, top or sort.
+    kOrder,      // By min, max, top, sort or a window function.
     kTextKey,    // A verb groups by the text of its values.
     kNumberKey,  // SQL groups by it as a sampled fraction.
     kNullTest,   // By `is null`, coalesce() or count(x).
