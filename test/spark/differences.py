@@ -19,7 +19,8 @@ REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-
             "Spark does not infer the year", "Spark does not flatten", "a Spark query has one sink",
             "in a live job", "the function hash", "a window of rows", "offset= needs windows",
             "fill= has no equivalent", "need an order that a shuffle loses",
-            "a conversion to", "the time of day", "the interval P", "the function concat_lists"]
+            "a conversion to", "the time of day", "the interval P", "the function concat_lists",
+            "a lookup with reload="]
 # Messages of a job that stops at a value which the embedded engine can process.
 VALUE_ERRORS = ["Spark reads one object from each line", "has no order on Spark", "a form that Spark does not read",
                 "a time of syslog has no year", "has months, which"]

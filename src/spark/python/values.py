@@ -39,6 +39,13 @@ def text_of(value: Operand) -> Column:
     return F.lit(str(value).lower())
 
 
+def unless_replacing(added: Column, added_text: Column, own_text: Column) -> Column:
+    """Returns the value that `lookup` adds, and stops the job if the record has another value under that name."""
+    return F.when(own_text.isNull() | own_text.eqNullSafe(added_text), added).otherwise(fail(
+        "value", own_text, " would be replaced by the column of that name in the table of `lookup`; "
+        "add prefix=t_ before `on` to rename the table's columns"))
+
+
 def bound(body: Callable, *values: Column, each: Callable = F.transform) -> Column:
     """Returns body(*values), where the values are variables of a lambda. Spark would otherwise compute them for each use."""
     if len(values) == 1:

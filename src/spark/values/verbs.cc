@@ -70,6 +70,15 @@ StatusOr<Value> short_where(Arguments arguments) {
   return Value{.type = Type::kBoolean, .code = "~" + is_equal.operand() + ".eqNullSafe(True)", .is_operation = true};
 }
 
+// The arguments are a value that `lookup` adds, and the member of the record that it would replace.
+StatusOr<Value> unless_replacing(Arguments arguments) {
+  Value added = arguments[0];
+  added.code = call(added.type, "unless_replacing", {added.code, as_text(added).code, as_text(arguments[1]).code}).code;
+  added.is_operation = false;
+  added.column = added.constant = std::nullopt;
+  return added;
+}
+
 StatusOr<Value> refuse_flattening(Arguments) {
   return not_in_spark("writing JSON records as CSV", "Spark does not flatten them",
                       "select the columns: ... | select A,B > csv:FILE");
@@ -91,7 +100,7 @@ constexpr Function kVerbFunctions[] = {
     {"sortable", checked_argument<Value::Accepts::kAnything>},
     {"ordered_in_one_unit", checked_argument<Value::Accepts::kQuantities>},
     {"sortable_in_one_unit", checked_argument<Value::Accepts::kAnything>},
-    {"unless_replacing", [](Arguments arguments) -> StatusOr<Value> { return arguments[0]; }},
+    {"unless_replacing", unless_replacing},
     {"order_key", [](Arguments arguments) -> StatusOr<Value> { return arguments[0]; }},
     {"where", short_where},
     {"change_weight", nullptr},
