@@ -44,6 +44,20 @@ TEST(Revision, OlderJobsWarnOfHeadersWithTwoColumns) {
   EXPECT_EQ(faults_of_release_050("csv:- header=none | count", "Oslo,1\n"), "");
 }
 
+TEST(Revision, OlderJobsWarnOfUnguardedSourcesAndSinks) {
+  const auto faults_of = [](std::string_view text) {
+    JobSpec job = parse_job(text).value();
+    Graph graph;
+    job.revision.number = graph.revision = kRevision050;
+    return absl::StrJoin(known_fault_warnings(job, graph), "\n");
+  };
+  EXPECT_TRUE(faults_of("tail:hydfs:logs/ | count").contains("a file is removed"));
+  EXPECT_TRUE(faults_of("tail:s3://logs/ from=latest | count").contains("an upload in parts"));
+  EXPECT_TRUE(faults_of("json:in > avro:kafka://prod/out").contains("the default of a field"));
+  EXPECT_EQ(faults_of("hydfs:logs/ | count"), "");
+  EXPECT_EQ(faults_of("tail:s3://logs/ | count > json:kafka://prod/out"), "");
+}
+
 TEST(Revision, OlderJobsReadTimesAsBefore) {
   expect_only_in_new_plans("strptime_without_year", "stdin: | window 1d on strptime(line, '%b %d') | count");
   expect_only_in_new_plans("field(2)", "stdin: | window 1m on 1 | count");

@@ -125,6 +125,21 @@ bool reads_two_columns(const TaskSpec& task) {
     return !chain.empty() && can_miss_changed_header(chain[0]);
   });
 }
+
+void add_unguarded_ends(const JobSpec& job, std::vector<std::string>* faults) {
+  const auto add_if_read = [&](const auto& is_concerned, const char* fault) {
+    if (is_concerned(job.source) || std::ranges::any_of(job.joined, is_concerned)) faults->emplace_back(fault);
+  };
+  add_if_read([](const SourceSpec& source) { return source.scheme == "tail:hydfs"; },
+              "tail:hydfs: continues if a file is removed before the job has read it");
+  add_if_read(
+      [](const SourceSpec& source) {
+        return source.scheme == "tail:s3" && source.settings.contains("from") && source.settings.at("from") != "oldest";
+      },
+      "from= skips an upload in parts that began before that time and ended after the job's start");
+  if (job.any_sink([](const SinkSpec& sink) { return sink.codec == &kAvroCodec && sink.connector().has_messages; }))
+    faults->emplace_back("a message of Avro gets the default of a field that cannot hold a null");
+}
 }  // namespace
 
 std::vector<std::string> known_table_faults(const JobSpec& job, const Graph& graph) {
@@ -151,6 +166,7 @@ std::vector<std::string> known_table_faults(const JobSpec& job, const Graph& gra
   if (!rules.rejects_ambiguous_rows && (job.unbounded() || job.reads_stdin()) &&
       std::ranges::any_of(graph.tasks, reads_two_columns))
     faults.emplace_back("a changed header of a table with two columns is read as a row");
+  if (!rules.guards_external_data) add_unguarded_ends(job, &faults);
   return faults;
 }
 }  // namespace rs
