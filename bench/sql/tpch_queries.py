@@ -91,8 +91,11 @@ def difference(place: Place, is_ordered: bool = True) -> str:
 
     def order(row: list[object]) -> list[str]:
         return [f"{value:.7g}" if isinstance(value, (int, float)) else str(value) for value in row]
-    ours, theirs = ([list(json.loads(line).values()) for line in Path(place.path(f"scratch/{name}.jsonl")).open()]
-                    for name in ("ours", "theirs"))
+
+    def values(line: str) -> list[object]:
+        """JSON has no NaN and no infinity. DuckDB writes them nevertheless, whereas RainStorm writes null."""
+        return list(json.loads(line, parse_constant=lambda _: None).values())
+    ours, theirs = (list(map(values, Path(place.path(f"scratch/{name}.jsonl")).open())) for name in ("ours", "theirs"))
     if len(ours) != len(theirs):
         return f"{len(ours)} rows, but DuckDB has {len(theirs)}"
     pairs = zip(ours, theirs) if is_ordered else zip(sorted(ours, key=order), sorted(theirs, key=order))
