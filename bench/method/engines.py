@@ -9,6 +9,7 @@ from harness.paths import ROOT
 
 OPENS = [word for package in ("lang", "util") for word in ("--add-opens", f"java.base/java.{package}=ALL-UNNAMED")]
 LIMIT_S = 600  # A longer run fails.
+DEBIAN_PYTHON = "/usr/bin/python3"  # Bytewax and PyFlink have no build for Python 3.15.
 
 
 @dataclass
@@ -19,12 +20,13 @@ class PythonEngine:
     script: str
     is_streaming: bool = False  # It reads a directory of files, writes checkpoints, and has no warm-up.
     distribution: str = ""      # Its name on PyPI, if that differs from the package's.
+    interpreter: str = sys.executable
 
     def python(self):
         return f"peers/{self.package}/bin/python"
 
     def install(self):
-        return (f"{sys.executable} -m venv peers/{self.package} && "
+        return (f"{self.interpreter} -m venv peers/{self.package} && "
                 f"{self.python()} -m pip install -q {self.distribution or self.package}")
 
     def version(self, place):
@@ -62,8 +64,9 @@ ENGINES = [
     PythonEngine("Polars", "polars", "polars_lazy.py"),
     PythonEngine("Spark", "pyspark", "spark_stream.py", is_streaming=True),
     FlinkEngine(),
-    PythonEngine("Bytewax", "bytewax", "bytewax_dataflow.py", is_streaming=True),
-    PythonEngine("PyFlink", "pyflink", "pyflink_stream.py", is_streaming=True, distribution="apache-flink"),
+    PythonEngine("Bytewax", "bytewax", "bytewax_dataflow.py", is_streaming=True, interpreter=DEBIAN_PYTHON),
+    PythonEngine("PyFlink", "pyflink", "pyflink_stream.py", is_streaming=True, distribution="apache-flink",
+                 interpreter=DEBIAN_PYTHON),
 ]
 
 

@@ -28,14 +28,14 @@ from harness.live_chain import AccessLog
 from harness.paths import ROOT
 
 PEERS = ("bytewax", "pyflink")
-OPERATORS = [sys.executable, os.path.join(ROOT, "bench", "programs", "operators.py")]
+OPERATORS = [engines.DEBIAN_PYTHON, os.path.join(ROOT, "bench", "programs", "operators.py")]
 LINES, SHORT_LINES = {"map": 1_000_000, "parse": 300_000, "count": 400_000}, 20_000  # PyFlink's time limits these.
 RATE, SHORT_RATE = 10_000, 1000
 ROUNDS = 3
 METHOD = ("Bytewax (one worker) and PyFlink (thread mode, parallelism 2) take a snapshot each second. The plain loop is one "
           "process without an engine or recovery. With `--state`, RainStorm writes and syncs its output three times: to the "
           "operator's log, the sink's log and the file. *Start* is the same job on two lines, which PyFlink runs only once. It "
-          "serves as the warm-up, and is subtracted in the last two columns.")
+          "serves as the warm-up, and is subtracted in the last two columns. All use Debian's Python, which the peers need.")
 
 
 def write_input(place: Place, name: str, lines: int) -> int:
@@ -58,7 +58,7 @@ def contestants(place: Place, task: str, name: str) -> list[Contestant]:
         stages = f"{'by 7 | ' if task == 'count' else ''}{tasks}x {shlex.join([*OPERATORS, task])}"
         everyone.append(embedded(place, stages, f"{name}.log", state))
         everyone[-1].name = f"RainStorm `{tasks}x`, {'`--state`' if state else 'no recovery'}"
-    loop = [sys.executable, place.source("programs", "loops.py"), task, f"{name}.log", "scratch/loop"]
+    loop = [engines.DEBIAN_PYTHON, place.source("programs", "loops.py"), task, f"{name}.log", "scratch/loop"]
     everyone += [Contestant("plain loop", [loop], "scratch/loop"),
                  Contestant("plain loop, output synced", [[*loop, "sync"]], "scratch/loop"),
                  *engines.contestants(place, [task], "", name)]
