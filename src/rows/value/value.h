@@ -1,6 +1,7 @@
 // One value of a row, and a column of them. A column has a DataType. Every value also carries the form in which it is
 // held, because in a column of the type `any`, or of an inferred one, a number may be followed by a text.
 #pragma once
+#include <bit>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -60,10 +61,12 @@ struct Value {
     value.size = static_cast<uint32_t>(spelling.size());
     return value;
   }
+  // It sets the whole union, whose first bytes are `integer` on a little-endian machine. If only that member were set,
+  // GCC would assemble the value on the stack, and the processor would stall when it copies it from there.
   static Value of(Type type, int64_t integer) {
     Value value;
     value.type = type;
-    value.integer = integer;
+    value.mantissa = static_cast<uint64_t>(integer);
     return value;
   }
   static Value of_boolean(bool truth) { return of(Type::kBoolean, truth ? 1 : 0); }
@@ -77,12 +80,7 @@ struct Value {
     value.mantissa = number.mantissa;
     return value;
   }
-  static Value of_float(double real) {
-    Value value;
-    value.type = Type::kFloat;
-    value.real = real;
-    return value;
-  }
+  static Value of_float(double real) { return of(Type::kFloat, std::bit_cast<int64_t>(real)); }
   static Value of_text(std::string_view text) { return of(Type::kText, 0).spelled(text); }
   static Value of_json(std::string_view text) { return of(Type::kJson, 0).spelled(text); }
   static Value of_cell(std::string_view text, DecimalMark mark = DecimalMark::kPlain) {
