@@ -138,7 +138,8 @@ class Lowering {
     if (tests_live_matches(relation)) return builder_.make(relation);
     if (builder_.may_wait_for_right(relation) && suits_verb(relation, split))
       return split.others.empty() ? builder_.make(relation) : with_fewer_pairs(builder_.make(relation));
-    if (const RelationPtr tested = join_with_extremes(relation, split, &builder_)) return tested;
+    if (const RelationPtr tested = join_with_extremes(relation, split, &builder_))
+      return builder_.make(with_fewer_groups(*tested, {{tested->inputs[1].get(), 1}}, &builder_));
     if (!uses_only(all_of(split.others), columns_of(*left))) return join_through_domain(relation);
     return join_on_keys(relation, split);
   }
