@@ -54,6 +54,9 @@ TEST(Revision, OlderJobsWarnOfUnguardedSourcesAndSinks) {
   EXPECT_TRUE(faults_of("tail:hydfs:logs/ | count").contains("a file is removed"));
   EXPECT_TRUE(faults_of("tail:s3://logs/ from=latest | count").contains("an upload in parts"));
   EXPECT_TRUE(faults_of("json:in > avro:kafka://prod/out").contains("the default of a field"));
+  EXPECT_TRUE(faults_of("kafka://prod/in | count").contains("is truncated and grows again"));
+  EXPECT_TRUE(faults_of("postgres://shop/orders changes=events replay=partition > json:kafka://prod/out")
+                  .contains("partitions that a topic gains"));
   EXPECT_EQ(faults_of("hydfs:logs/ | count"), "");
   EXPECT_EQ(faults_of("tail:s3://logs/ | count > json:kafka://prod/out"), "");
 }

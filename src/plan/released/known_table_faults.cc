@@ -137,6 +137,13 @@ void add_unguarded_ends(const JobSpec& job, std::vector<std::string>* faults) {
         return source.scheme == "tail:s3" && source.settings.contains("from") && source.settings.at("from") != "oldest";
       },
       "from= skips an upload in parts that began before that time and ended after the job's start");
+  add_if_read([](const SourceSpec& source) { return source.scheme == "kafka"; },
+              "messages are skipped if a partition of Kafka is truncated and grows again while the job is stopped");
+  add_if_read(
+      [](const SourceSpec& source) {
+        return source.settings.contains("replay") && source.settings.at("replay") == "partition";
+      },
+      "replay=partition does not notice partitions that a topic gains while the job is stopped");
   if (job.any_sink([](const SinkSpec& sink) { return sink.codec == &kAvroCodec && sink.connector().has_messages; }))
     faults->emplace_back("a message of Avro gets the default of a field that cannot hold a null");
 }
