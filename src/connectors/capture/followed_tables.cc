@@ -329,6 +329,12 @@ void FollowedTables::note_missed_child(size_t index, const TableState& state) {
          ", which inherits from it; follow such children in another job");
 }
 
+void FollowedTables::note_lost_versions(size_t index) {
+  if (!input_of(index).has_deletion_times) return;
+  note("the job discards the changes of " + all()[index].table.text() +
+       " that it has not yet applied, so a temporal join may give the events of that time an older row");
+}
+
 void FollowedTables::leave_out(size_t index, const std::string& why, const std::string& next) {
   const FollowedTable& followed = all()[index];
   note(followed.table.text() + (followed.has_rows ? " is no longer followed, and keeps its rows: " : " is left out: ") +
@@ -345,6 +351,7 @@ void FollowedTables::copy_again(size_t index, const std::string& why) {
          (input_of(index).table.capture.skips_copy ? "; with copy=none, no event shows what that did to its rows"
           : followed.has_rows                      ? ", so the job copies it again"
                                                    : ", so the job copies it"));
+  if (followed.has_rows) note_lost_versions(index);
   if (position_.partial == index) position_.last_key.clear();
   restarted_.insert(index);
   FollowedTable& edited = edit(index);

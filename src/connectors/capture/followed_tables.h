@@ -59,6 +59,8 @@ class FollowedTables {
   std::set<size_t> take_extended() { return std::exchange(extended_, {}); }
   void remove_vanished();  // It changes the indexes. REQUIRES: no table is being copied.
 
+  // Warns that the table's unapplied changes are dropped, if a temporal join needs them as versions.
+  void note_lost_versions(size_t index);
   void note(std::string text) { notes_.push_back(std::move(text)); }
   std::vector<std::string> take_notes() { return std::exchange(notes_, {}); }
 

@@ -167,6 +167,7 @@ class RowWriter final : public ChangeWriter {
       tables_.copy_again(table, "was truncated");
     } else if (planned.follows_truncate || planned.capture.is_pattern || tables_[table].table.is_partitioned) {
       if (tables_[table].notes.first_added != 0) ++tables_.edit(table).notes.edition;  // As for a copy.
+      if (builder_.is_holding() || builder_.has_versions()) tables_.note_lost_versions(table);
       replace_rows(table, true);
       lines_ = kClearLine;
       if (!planned.capture.is_pattern && add_time(table, commit)) builder_.add(tables_[table].place, lines_);
